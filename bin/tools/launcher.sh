@@ -84,7 +84,7 @@ find_release() {
     while read -r kind sha256 _ coordinates; do
       [ "$kind" = jar ] || continue
       name=${coordinates#*:}
-      name=$release_dir/${name//:/-}-${sha256:0:12}.jar # as in PinnedJar.fileName()
+      name=$release_dir/${name//:/-}-${sha256:0:12}.jar # as in ChecksumPinnedJar.fileName()
       [[ -s $name && -r $name ]] || continue 2
       jars+=("$name")
     done <"$tools_metadata/$1.lock"

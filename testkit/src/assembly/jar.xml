@@ -13,14 +13,14 @@
       <directory>${project.build.outputDirectory}</directory>
       <outputDirectory/>
       <excludes>
-        <exclude>**/IsolatedServer*.class</exclude>
+        <exclude>**/ClassLoaderIsolatedServer*.class</exclude>
       </excludes>
     </fileSet>
     <fileSet>
       <directory>${project.build.outputDirectory}</directory>
       <outputDirectory>META-INF/castellan/server</outputDirectory>
       <includes>
-        <include>**/IsolatedServer*.class</include>
+        <include>**/ClassLoaderIsolatedServer*.class</include>
       </includes>
     </fileSet>
   </fileSets>

@@ -1,6 +1,6 @@
 @import io.castellan.server.console.common.ConsoleException
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param ConsoleException failure
 !{String title = switch (failure.status()) {
   case 401 -> "Not logged in";

@@ -1,6 +1,6 @@
 @import gg.jte.Content
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param String title
 @param Content content
 <!DOCTYPE html>

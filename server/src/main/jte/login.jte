@@ -1,5 +1,5 @@
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param String next
 @param Boolean acceptsPasswords
 @param Boolean acceptsTokens

@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
 @import io.castellan.server.console.brokers.ConnectedClients
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param ConnectedClients.ClientSelection input
 @param ConnectedClients model
 @template.brokers.brokerPage(page = page, id = input.id(), content = @`

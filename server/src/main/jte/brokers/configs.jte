@@ -1,9 +1,9 @@
 @import io.castellan.server.console.brokers.BrokerConfigs
-@import io.castellan.server.console.brokers.BrokerRoutes
+@import io.castellan.server.console.brokers.BrokerConsoleRoutes
 @import io.castellan.server.console.client.ConfigResource
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
-@param BrokerRoutes.BrokerId input
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
+@param BrokerConsoleRoutes.BrokerId input
 @param BrokerConfigs model
 @template.brokers.brokerPage(page = page, id = input.id(), content = @`
   <p class="muted">A change here applies to this broker only, and overrides the <a href="/brokers/configs">cluster-wide config</a>. Other keys change in the config file and need a restart.</p>

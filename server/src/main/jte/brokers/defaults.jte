@@ -1,6 +1,6 @@
 @import io.castellan.server.console.brokers.BrokerConfigs
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param BrokerConfigs model
 @template.brokers.clusterPage(page = page, title = "Cluster-wide config", content = @`
   @if(model.configs().isEmpty())

@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
 @import io.castellan.server.console.common.ListPage
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param ListPage<?> list
 @param String parameter = "page"
 @param String label = "Pages"

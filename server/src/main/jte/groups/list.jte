@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
 @import io.castellan.server.console.groups.GroupList
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param GroupList.Search input
 @param GroupList model
 @template.layout(page = page, title = "Groups", content = @`

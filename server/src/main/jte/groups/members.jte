@@ -2,8 +2,8 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
 @import io.castellan.server.console.common.ListPage
 @import io.castellan.server.console.groups.GroupMember
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param ListPage<GroupMember> members
 <section class="card">
   <div class="toolbar"><h2>Members</h2></div>

@@ -3,9 +3,9 @@
 @import io.castellan.server.console.groups.OffsetResetPreview
 @import io.castellan.server.console.groups.OffsetResetRequest
 @import io.castellan.server.console.groups.OffsetResetRequest.Target
-@import io.castellan.server.console.web.ConsoleJson
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleJsonMapper
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param OffsetResetRequest input
 @param OffsetResetPreview model
 !{var address = input.address();}
@@ -56,7 +56,7 @@
           <h2>Preview of ${count(model.changes().size(), "partition")}</h2>
           @if(model.members() == 0)
             @template.components.actionForm(page = page, action = address.url("offsets"), cssClass = "form inline", content = @`
-              <input type="hidden" name="offsets" value="${ConsoleJson.write(model.offsets())}">
+              <input type="hidden" name="offsets" value="${ConsoleJsonMapper.write(model.offsets())}">
               <button class="primary">Apply these offsets</button>
             `)
           @endif

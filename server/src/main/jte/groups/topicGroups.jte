@@ -1,6 +1,6 @@
 @import io.castellan.server.console.groups.GroupList
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param GroupList.Search input
 @param GroupList model
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`

@@ -1,7 +1,7 @@
-@import io.castellan.server.console.history.HistoryRoutes
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
-@param HistoryRoutes.TopicPage model
+@import io.castellan.server.console.history.MetricHistoryConsoleRoutes
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
+@param MetricHistoryConsoleRoutes.TopicPage model
 @template.topics.topicPage(page = page, topic = model.topic(), content = @`
   @template.components.chartPanel(page = page, content = @`
     @template.components.chart(title = "Records in", metric = "records_in", topic = model.topic())

@@ -1,29 +1,29 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
 @import java.util.List
 @import java.util.Objects
-@import io.castellan.server.console.common.Urls
-@import io.castellan.server.console.messages.ContentView
-@import io.castellan.server.console.messages.Message
-@import io.castellan.server.console.messages.SingleMessage
+@import io.castellan.server.console.common.ConsoleUrlBuilder
+@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.console.messages.DisplayedRecord
+@import io.castellan.server.console.messages.SingleMessageReader
 @import io.castellan.server.console.messages.TransactionStatus
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
-@param SingleMessage.Selection input
-@param Message model
-!{String list = Urls.path("topics", input.topic(), "messages");}
-!{String path = list + Urls.path(model.partition(), model.offset());}
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
+@param SingleMessageReader.Selection input
+@param DisplayedRecord model
+!{String list = ConsoleUrlBuilder.path("topics", input.topic(), "messages");}
+!{String path = list + ConsoleUrlBuilder.path(model.partition(), model.offset());}
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
   <section class="card padded">
     <div class="actions message-heading">
       <h2>Partition ${model.partition()}, offset ${model.offset()}</h2>
       <nav class="actions" aria-label="Show as">
-        @for(ContentView view : List.of(ContentView.JSON, ContentView.TEXT, ContentView.HEX))
-          !{boolean current = view == Objects.requireNonNullElse(input.view(), ContentView.JSON);}
+        @for(KeyValueDisplayFormat view : List.of(KeyValueDisplayFormat.JSON, KeyValueDisplayFormat.TEXT, KeyValueDisplayFormat.HEX))
+          !{boolean current = view == Objects.requireNonNullElse(input.view(), KeyValueDisplayFormat.JSON);}
           <a class="button small ${current ? "primary" : ""}" aria-current="${current ? "true" : null}" href="${page.urlWith("view", view.parameter())}">${view.label()}</a>
         @endfor
       </nav>
-      <a href="${Urls.withParameter(Urls.withParameter(list, "partition", model.partition()), "offset", model.offset())}">Browse from here</a>
+      <a href="${ConsoleUrlBuilder.withParameter(ConsoleUrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset())}">Browse from here</a>
     </div>
     @if(model.problem() != null)
       <div class="alert warning">${model.problem()}</div>

@@ -1,9 +1,9 @@
 <%-- The whole key or value of a record. --%>
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.messages.Content
-@import io.castellan.server.console.messages.ContentView
+@import io.castellan.server.console.messages.FormattedKeyOrValue
+@import io.castellan.server.console.messages.KeyValueDisplayFormat
 @param String label
-@param Content data
+@param FormattedKeyOrValue data
 @param String downloadUrl
 @param String ifNull
 <section class="card padded">
@@ -21,7 +21,7 @@
     <p class="muted">Empty.</p>
   @else
     <%-- HTML drops a line break that directly follows a pre tag, so the content is in a code tag. --%>
-    <pre tabindex="0" class="${data.format() == ContentView.HEX ? "hex-dump" : null}"><code>${data.block()}</code></pre>
+    <pre tabindex="0" class="${data.format() == KeyValueDisplayFormat.HEX ? "hex-dump" : null}"><code>${data.block()}</code></pre>
     @if(data.truncated())<p class="muted">Only the beginning is shown. The download has all of it.</p>@endif
   @endif
 </section>

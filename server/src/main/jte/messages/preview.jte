@@ -1,14 +1,14 @@
 <%-- The first bytes of a key, a value or a header value, in a table cell. --%>
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.messages.Content
-@import io.castellan.server.console.messages.ContentView
-@param Content data
+@import io.castellan.server.console.messages.FormattedKeyOrValue
+@import io.castellan.server.console.messages.KeyValueDisplayFormat
+@param FormattedKeyOrValue data
 @if(data == null)
   <span class="muted">null</span>
 @elseif(data.sizeBytes() == 0)
   <span class="muted">empty</span>
 @else
-  <div class="mono message-preview ${data.format() == ContentView.JSON ? "indented" : ""}">${data.inline()}</div>
+  <div class="mono message-preview ${data.format() == KeyValueDisplayFormat.JSON ? "indented" : ""}">${data.inline()}</div>
   @if(data.binary())<span class="badge">Binary</span>@endif
   @if(data.truncated())<span class="badge">${bytes((long) data.sizeBytes())}</span>@endif
 @endif

@@ -1,5 +1,5 @@
 <%-- The form that selects records. Its fields are the page's query parameters. --%>
-@import io.castellan.server.console.messages.ContentView
+@import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.MessageQuery
 @import io.castellan.server.console.messages.MessageQuery.Start
 @param String path
@@ -21,7 +21,7 @@
     <label>Partition <input name="partition" type="number" min="0" max="${partitions - 1}" placeholder="All ${partitions}" value="${input.partition()}"></label>
     <label>Show as
       <select name="view" data-submit-on-change>
-        @for(ContentView view : ContentView.values())
+        @for(KeyValueDisplayFormat view : KeyValueDisplayFormat.values())
           <option value="${view.parameter()}" selected="${view == input.view()}">${view.label()}</option>
         @endfor
       </select>

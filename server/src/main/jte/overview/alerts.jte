@@ -1,5 +1,5 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.health.ProblemKind
+@import io.castellan.server.console.health.ClusterProblemKind
 @import io.castellan.server.console.overview.AlertSummary
 @param AlertSummary alerts
 !{var rules = alerts.rules();}
@@ -28,7 +28,7 @@
   @if(rules != null)
     <dl class="properties">
       <dt>Fire on</dt>
-      <dd>${rules.kinds().size() == ProblemKind.values().length ? "Every problem" : list(rules.kinds().stream().map(ProblemKind::label).toList())}, ${rules.holdMs() == 0 ? "at once" : "after " + duration(rules.holdMs())}</dd>
+      <dd>${rules.kinds().size() == ClusterProblemKind.values().length ? "Every problem" : list(rules.kinds().stream().map(ClusterProblemKind::label).toList())}, ${rules.holdMs() == 0 ? "at once" : "after " + duration(rules.holdMs())}</dd>
       @if(!rules.lagThresholds().isEmpty())
         <dt>Lag thresholds</dt>
         <dd>@for(var threshold : rules.lagThresholds())<div><code>${threshold.groupPattern()}</code> above ${count(threshold.records(), "record")}</div>@endfor</dd>

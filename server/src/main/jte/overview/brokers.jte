@@ -1,9 +1,9 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.common.ConsoleUrlBuilder
 @import io.castellan.server.console.health.BrokerHealth
-@import io.castellan.server.console.health.ProblemDetector
-@import io.castellan.server.console.overview.KafkaSummary
-@param KafkaSummary kafka
+@import io.castellan.server.console.health.ClusterProblemDetector
+@import io.castellan.server.console.overview.KafkaClusterSummary
+@param KafkaClusterSummary kafka
 <section class="card brokers" aria-labelledby="brokers-title">
   <div class="toolbar"><h2 id="brokers-title">Brokers</h2><a href="/brokers" aria-label="Broker details">Details</a></div>
   <div class="table-scroll" tabindex="0">
@@ -19,7 +19,7 @@
         !{Integer used = broker.diskUsedPercent();}
         <tr>
           <th scope="row">
-            <a href="${Urls.path("brokers", broker.id())}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
+            <a href="${ConsoleUrlBuilder.path("brokers", broker.id())}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
             @if(Integer.valueOf(broker.id()).equals(kafka.controllerId()))<span class="badge accent">Controller</span>@endif
           </th>
           <td>
@@ -34,7 +34,7 @@
             @if(used == null)
               –
             @else
-              <progress max="100" value="${used}" aria-hidden="true" class="${used >= ProblemDetector.DISK_CRITICAL_PERCENT ? "error" : used >= ProblemDetector.DISK_WARNING_PERCENT ? "warning" : "accent"}"></progress> ${used}%
+              <progress max="100" value="${used}" aria-hidden="true" class="${used >= ClusterProblemDetector.DISK_CRITICAL_PERCENT ? "error" : used >= ClusterProblemDetector.DISK_WARNING_PERCENT ? "warning" : "accent"}"></progress> ${used}%
             @endif
           </td>
         </tr>

@@ -1,8 +1,8 @@
 <%-- Shown while the user sees no topic. --%>
-@import io.castellan.server.console.overview.KafkaSummary
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
-@param KafkaSummary kafka
+@import io.castellan.server.console.overview.KafkaClusterSummary
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
+@param KafkaClusterSummary kafka
 @param boolean mayDescribeCluster
 !{String server = kafka.bootstrapServer();}
 <section class="card padded getting-started" aria-labelledby="getting-started-title">

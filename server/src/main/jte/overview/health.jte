@@ -1,6 +1,6 @@
 <%-- The headline, followed by the problems. --%>
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.health.Problem
+@import io.castellan.server.console.health.ClusterProblem
 @import io.castellan.server.console.overview.ClusterOverview
 @param ClusterOverview overview
 !{String tone = switch (overview.status()) { case HEALTHY -> "ok"; case WARNING -> "warning"; case CRITICAL -> "error"; case UNKNOWN -> "accent"; };}
@@ -14,10 +14,10 @@
   </div>
   @if(!overview.problems().isEmpty())
     <ul class="problems" aria-label="Current problems">
-      @for(Problem problem : overview.problems())
+      @for(ClusterProblem problem : overview.problems())
         <li>
           <div>
-            @if(problem.severity() == Problem.Severity.CRITICAL)<span class="badge error">Critical</span>@else<span class="badge warning">Warning</span>@endif
+            @if(problem.severity() == ClusterProblem.Severity.CRITICAL)<span class="badge error">Critical</span>@else<span class="badge warning">Warning</span>@endif
           </div>
           <div>
             <h3>${problem.summary()}</h3>

@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
 @import io.castellan.server.console.overview.ClusterOverview
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param ClusterOverview model
 !{var kafka = model.kafka();}
 @template.layout(page = page, title = "Overview", content = @`

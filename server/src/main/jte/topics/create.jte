@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.topics.TopicRoutes
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
-@param TopicRoutes.NewTopicForm model
+@import io.castellan.server.console.topics.TopicConsoleRoutes
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
+@param TopicConsoleRoutes.NewTopicForm model
 @template.layout(page = page, title = "Create topic", content = @`
   <header class="page-header"><div><a class="breadcrumb" href="/topics">Topics</a><h1>Create topic</h1></div></header>
   <section class="card padded narrow">

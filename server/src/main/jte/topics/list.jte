@@ -1,9 +1,9 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.common.Urls
+@import io.castellan.server.console.common.ConsoleUrlBuilder
 @import io.castellan.server.console.topics.TopicList
 @import io.castellan.server.console.topics.TopicList.SortKey
-@import io.castellan.server.console.web.PageContext
-@param PageContext page
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@param ConsoleTemplateContext page
 @param TopicList.Search input
 @param TopicList model
 @template.layout(page = page, title = "Topics", content = @`
@@ -44,7 +44,7 @@
           <tbody>
           @for(var topic : model.topics().items())
             <tr>
-              <th scope="row" class="wrap"><a href="${Urls.path("topics", topic.name())}">${topic.name()}</a>@if(topic.internal()) <span class="badge">Internal</span>@endif</th>
+              <th scope="row" class="wrap"><a href="${ConsoleUrlBuilder.path("topics", topic.name())}">${topic.name()}</a>@if(topic.internal()) <span class="badge">Internal</span>@endif</th>
               <td>@template.components.partitionHealth(topic.health())</td>
               <td class="numeric">${number(topic.partitions())}</td>
               <td class="numeric">${topic.replicationFactor()}</td>

@@ -1,9 +1,9 @@
 <%-- A searchable table of rows from a four-letter word, or the reason why there are none. --%>
 @import gg.jte.Content
 @import io.castellan.server.console.common.ListPage
-@import io.castellan.server.console.web.PageContext
+@import io.castellan.server.console.web.ConsoleTemplateContext
 @import static io.castellan.server.console.common.DisplayFormat.*
-@param PageContext page
+@param ConsoleTemplateContext page
 @param String noun
 @param String command
 @param boolean disabled

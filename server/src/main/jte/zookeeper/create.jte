@@ -1,11 +1,11 @@
 @import io.castellan.server.console.client.ZnodePaths
-@import io.castellan.server.console.web.PageContext
-@import io.castellan.server.console.zookeeper.DataEncoding
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@import io.castellan.server.console.zookeeper.ZnodeDataEncoding
 @import io.castellan.server.console.zookeeper.ZnodePage
-@import io.castellan.server.console.zookeeper.ZooKeeperRoutes
-@param PageContext page
-@param ZooKeeperRoutes.ZnodePath input
-@param ZooKeeperRoutes.Identity model
+@import io.castellan.server.console.zookeeper.ZooKeeperConsoleRoutes
+@param ConsoleTemplateContext page
+@param ZooKeeperConsoleRoutes.ZnodePath input
+@param ZooKeeperConsoleRoutes.Identity model
 @template.layout(page = page, title = "Create znode", content = @`
   <header class="page-header"><div><a class="breadcrumb" href="${ZnodePage.url(input.path())}">ZooKeeper</a><h1>Create znode</h1></div></header>
   <section class="card padded narrow">
@@ -16,7 +16,7 @@
       <label class="checkbox"><input type="checkbox" name="sequential" value="true"> Append a sequence number to the name</label>
       <label class="checkbox"><input type="checkbox" name="createParents" value="true"> Create missing parents</label>
       <label>Data <textarea name="data" class="mono" rows="6" spellcheck="false"></textarea></label>
-      <div class="actions">@template.zookeeper.encodingField(DataEncoding.TEXT_LF)</div>
+      <div class="actions">@template.zookeeper.encodingField(ZnodeDataEncoding.TEXT_LF)</div>
       @template.zookeeper.aclField("world:anyone:cdrwa")
       @if(model.principal() != null)<p class="muted">You are ${model.principal()}. A znode does not inherit its parent's ACL.</p>@endif
       <div class="actions"><button class="primary">Create znode</button><a class="button" href="${ZnodePage.url(input.path())}">Cancel</a></div>

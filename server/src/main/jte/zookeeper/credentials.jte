@@ -1,8 +1,8 @@
-@import io.castellan.server.console.web.PageContext
-@import io.castellan.server.console.zookeeper.ZooKeeperRoutes
-@param PageContext page
-@param ZooKeeperRoutes.ReturnPath input
-@param ZooKeeperRoutes.Identity model
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@import io.castellan.server.console.zookeeper.ZooKeeperConsoleRoutes
+@param ConsoleTemplateContext page
+@param ZooKeeperConsoleRoutes.ReturnPath input
+@param ZooKeeperConsoleRoutes.Identity model
 @template.zookeeper.sectionPage(page = page, title = "ZooKeeper credentials", content = @`
   @if(model.principal() != null)
     <section class="card padded narrow">

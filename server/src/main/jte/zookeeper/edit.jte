@@ -1,8 +1,8 @@
-@import io.castellan.server.console.web.PageContext
-@import io.castellan.server.console.zookeeper.DataEncoding
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@import io.castellan.server.console.zookeeper.ZnodeDataEncoding
 @import io.castellan.server.console.zookeeper.ZnodeEditForm
 @import io.castellan.server.console.zookeeper.ZnodePage
-@param PageContext page
+@param ConsoleTemplateContext page
 @param ZnodeEditForm model
 @template.layout(page = page, title = "Edit " + model.path(), content = @`
   <header class="page-header"><div><a class="breadcrumb" href="${ZnodePage.url(model.path())}">ZooKeeper</a><h1>Edit ${model.path()}</h1></div></header>
@@ -15,7 +15,7 @@
       <label>Data <textarea name="data" class="mono" rows="16" spellcheck="false" autocomplete="off" autofocus>&#10;${model.data()}</textarea>
         <small>This is version ${model.version()}. Saving fails if the znode has changed in the meantime.
           @if(!model.canBeText())It is shown as hex because it is binary or has mixed line endings.
-          @elseif(model.encoding() == DataEncoding.HEX)<a href="${page.urlWith("hex", null)}">Reload as text</a>
+          @elseif(model.encoding() == ZnodeDataEncoding.HEX)<a href="${page.urlWith("hex", null)}">Reload as text</a>
           @else<a href="${page.urlWith("hex", "true")}">Reload as hex</a>@endif
         </small></label>
       <div class="actions">@template.zookeeper.encodingField(model.encoding())</div>

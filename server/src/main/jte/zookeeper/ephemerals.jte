@@ -1,11 +1,11 @@
-@import io.castellan.server.console.common.Urls
-@import io.castellan.server.console.web.PageContext
-@import io.castellan.server.console.zookeeper.EphemeralList
+@import io.castellan.server.console.common.ConsoleUrlBuilder
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@import io.castellan.server.console.zookeeper.EphemeralZnodeList
 @import io.castellan.server.console.zookeeper.ZnodePage
-@import io.castellan.server.console.zookeeper.ZooKeeperListSearch
-@param PageContext page
-@param ZooKeeperListSearch input
-@param EphemeralList model
+@import io.castellan.server.console.zookeeper.ZooKeeperListingQuery
+@param ConsoleTemplateContext page
+@param ZooKeeperListingQuery input
+@param EphemeralZnodeList model
 @template.zookeeper.sectionPage(page = page, title = "Ephemeral znodes", content = @`
   @if(!model.disabled())@template.zookeeper.warnings(model.warnings())@endif
   @template.zookeeper.commandTable(page = page, noun = "ephemeral znodes", command = "dump", disabled = model.disabled(), search = input.search(), rows = model.ephemerals(), content = @`
@@ -14,7 +14,7 @@
     @for(var row : model.ephemerals().items())
       <tr>
         <th scope="row" class="wrap"><a href="${ZnodePage.url(row.path())}">${row.path()}</a></th>
-        <td class="mono"><a href="${Urls.withParameter("/zookeeper/sessions", "search", row.session())}">${row.session()}</a></td>
+        <td class="mono"><a href="${ConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session())}">${row.session()}</a></td>
       </tr>
     @endfor
     </tbody>

@@ -1,11 +1,11 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.common.Urls
-@import io.castellan.server.console.web.PageContext
-@import io.castellan.server.console.zookeeper.SessionList
-@import io.castellan.server.console.zookeeper.ZooKeeperListSearch
-@param PageContext page
-@param ZooKeeperListSearch input
-@param SessionList model
+@import io.castellan.server.console.common.ConsoleUrlBuilder
+@import io.castellan.server.console.web.ConsoleTemplateContext
+@import io.castellan.server.console.zookeeper.ZooKeeperSessionList
+@import io.castellan.server.console.zookeeper.ZooKeeperListingQuery
+@param ConsoleTemplateContext page
+@param ZooKeeperListingQuery input
+@param ZooKeeperSessionList model
 @template.zookeeper.sectionPage(page = page, title = "ZooKeeper sessions", content = @`
   @if(!model.disabled())@template.zookeeper.warnings(model.warnings())@endif
   @template.zookeeper.commandTable(page = page, noun = "sessions", command = "cons", disabled = model.disabled(), search = input.search(), rows = model.connections(), content = @`
@@ -23,7 +23,7 @@
             <span class="muted">none yet</span>
           @else
             <div class="mono">${row.session()}</div>
-            <small><a href="${Urls.withParameter("/zookeeper/ephemerals", "search", row.session())}">Ephemerals</a> · <a href="${Urls.withParameter("/zookeeper/watches", "search", row.session())}">Watches</a></small>
+            <small><a href="${ConsoleUrlBuilder.withParameter("/zookeeper/ephemerals", "search", row.session())}">Ephemerals</a> · <a href="${ConsoleUrlBuilder.withParameter("/zookeeper/watches", "search", row.session())}">Watches</a></small>
           @endif
         </th>
         <td><div>${row.client()}</div><small>to ${row.server()}</small></td>

@@ -1,11 +1,11 @@
 @import static io.castellan.server.console.common.DisplayFormat.*
-@import io.castellan.server.console.common.Urls
-@import io.castellan.server.console.web.PageContext
+@import io.castellan.server.console.common.ConsoleUrlBuilder
+@import io.castellan.server.console.web.ConsoleTemplateContext
 @import io.castellan.server.console.zookeeper.WatchList
 @import io.castellan.server.console.zookeeper.ZnodePage
-@import io.castellan.server.console.zookeeper.ZooKeeperListSearch
-@param PageContext page
-@param ZooKeeperListSearch input
+@import io.castellan.server.console.zookeeper.ZooKeeperListingQuery
+@param ConsoleTemplateContext page
+@param ZooKeeperListingQuery input
 @param WatchList model
 @template.zookeeper.sectionPage(page = page, title = "ZooKeeper watches", content = @`
   @template.zookeeper.warnings(model.warnings())
@@ -22,7 +22,7 @@
     @for(var row : model.watches().items())
       <tr>
         <th scope="row" class="wrap"><a href="${ZnodePage.url(row.path())}">${row.path()}</a></th>
-        <td class="mono"><a href="${Urls.withParameter("/zookeeper/sessions", "search", row.session())}">${row.session()}</a></td>
+        <td class="mono"><a href="${ConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session())}">${row.session()}</a></td>
         <td>${row.server()}</td>
       </tr>
     @endfor

@@ -63,7 +63,8 @@ public final class Castellan {
       if (args.get(0).equals("run")) {
         run(commandLine);
       } else {
-        for (String line : CheckCommand.run(commandLine, System.getenv(), systemProperties())) {
+        for (String line :
+            ConfigCheckCommand.run(commandLine, System.getenv(), systemProperties())) {
           System.out.println(LogMessageEscaper.escape(line));
         }
       }
@@ -109,9 +110,9 @@ public final class Castellan {
 
   private static void run(CommandLine commandLine) throws Exception {
     long startNanos = System.nanoTime();
-    EnvironmentLoader fromEnv =
+    EnvironmentConfigLoader fromEnv =
         commandLine.fromEnv()
-            ? EnvironmentLoader.load(commandLine, System.getenv(), systemProperties())
+            ? EnvironmentConfigLoader.load(commandLine, System.getenv(), systemProperties())
             : null;
     ServerConfig config =
         fromEnv == null
@@ -123,7 +124,7 @@ public final class Castellan {
     for (String line : config.warnings()) {
       log.warn("{}", line);
     }
-    for (String line : OpenListenerWarnings.of(config)) {
+    for (String line : UnauthenticatedListenerDetector.of(config)) {
       log.warn("{}", line);
     }
     if (fromEnv != null) {
@@ -220,7 +221,9 @@ public final class Castellan {
         Files.deleteIfExists(ready);
       }
     } catch (IOException e) {
-      log.warn("Failed to delete the file that tells scripts and health checks that the server is ready: {}", e.getMessage());
+      log.warn(
+          "Failed to delete the file that tells scripts and health checks that the server is ready: {}",
+          e.getMessage());
     }
     node.close();
     log.info("Castellan has shut down");

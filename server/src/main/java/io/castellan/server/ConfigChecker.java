@@ -54,7 +54,7 @@ final class ConfigChecker {
     if (broker != null) {
       checkBroker(broker, warnings);
     }
-    ConsoleConfig console = NodeConsole.configOf(config, null);
+    ConsoleConfig console = EmbeddedWebConsole.configOf(config, null);
     if (console != null) {
       open(console.tls());
     }

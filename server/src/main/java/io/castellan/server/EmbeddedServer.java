@@ -9,7 +9,7 @@ import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.HashMap;
 import java.util.Map;
@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The test kit's access to a {@link Node} that runs in {@link EmbeddedMode}. It bypasses the
+ * The test kit's access to a {@link Node} that runs in {@link EmbeddedServerFlag}. It bypasses the
  * listeners, so it works whatever authentication and ACLs they require. Thread-safe.
  *
  * <p>This class is internal. Applications use {@code castellan-testkit} or {@link Node}.
@@ -35,7 +35,7 @@ public final class EmbeddedServer {
   /** Starts a node, as {@link Node#start} does. */
   public static EmbeddedServer start(ZooCfg zooKeeper, @Nullable BrokerConfig broker)
       throws Exception {
-    EmbeddedMode.enable();
+    EmbeddedServerFlag.enable();
     try {
       return new EmbeddedServer(Node.start(zooKeeper, broker), broker);
     } catch (Exception e) {

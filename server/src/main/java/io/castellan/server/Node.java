@@ -68,7 +68,7 @@ public final class Node implements AutoCloseable {
   private @Nullable MetadataQuorum metadataQuorum;
   private volatile @Nullable BrokerSupervisor brokerSupervisor;
   private volatile @Nullable KafkaBroker unsupervisedBroker;
-  private @Nullable NodeConsole console;
+  private @Nullable EmbeddedWebConsole console;
 
   private final boolean haltsOnFailure;
   private final CompletableFuture<Throwable> stoppedByFailure = new CompletableFuture<>();
@@ -148,15 +148,15 @@ public final class Node implements AutoCloseable {
     ZooCfg member = kraft == null ? zooKeeper : kraft.zooKeeper();
     prepareNativeLibraries(member, broker);
     // The console starts first and closes last, so that health checks get a response throughout.
-    NodeConsole nodeConsole =
+    EmbeddedWebConsole nodeConsole =
         resources.add(
-            new NodeConsole(
+            new EmbeddedWebConsole(
                 new ServerConfig(zooKeeper, broker, kraft, List.of()),
                 this::broker,
                 () -> zooKeeperServer));
     console = nodeConsole;
     nodeConsole.start(
-        haltsOnFailure ? System.getProperty(NodeConsole.DEFAULT_LISTENER_PROPERTY) : null);
+        haltsOnFailure ? System.getProperty(EmbeddedWebConsole.DEFAULT_LISTENER_PROPERTY) : null);
     if (kraft != null) {
       metadataQuorum = resources.add(MetadataQuorum.start(kraft, this::onLaneFailure));
       zooKeeperServer = metadataQuorum.server();

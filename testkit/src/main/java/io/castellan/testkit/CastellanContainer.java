@@ -47,7 +47,7 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
         "PLAINTEXT://0.0.0.0:" + HOST_LISTENER_PORT + ",BROKER://0.0.0.0:" + NETWORK_LISTENER_PORT);
     addEnv("KAFKA_LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:PLAINTEXT,BROKER:PLAINTEXT");
     addEnv("KAFKA_INTER_BROKER_LISTENER_NAME", "BROKER");
-    ClusterSpec.coordinatorDefaults(1)
+    TestClusterSpec.coordinatorDefaults(1)
         .forEach(
             (key, value) ->
                 addEnv("KAFKA_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));

@@ -83,7 +83,7 @@ public final class CastellanExtension
     users++;
     context
         .getStore(Namespace.create(this))
-        .put(context.getUniqueId(), new StoredCluster(cluster(), this::release));
+        .put(context.getUniqueId(), new JUnitClusterResource(cluster(), this::release));
   }
 
   private synchronized void release() {

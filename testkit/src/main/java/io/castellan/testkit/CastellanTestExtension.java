@@ -32,7 +32,7 @@ final class CastellanTestExtension
 
   @Override
   public void afterEach(ExtensionContext context) {
-    StoredCluster stored = storedIn(annotatedContext(context));
+    JUnitClusterResource stored = storedIn(annotatedContext(context));
     if (stored != null) {
       stored.cluster().throwIfFailed();
     }
@@ -50,19 +50,19 @@ final class CastellanTestExtension
 
   private static EmbeddedCastellan clusterOf(ExtensionContext context) {
     ExtensionContext owner = annotatedContext(context);
-    StoredCluster stored = storedIn(owner);
+    JUnitClusterResource stored = storedIn(owner);
     if (stored == null) {
       CastellanTest annotation =
           AnnotationSupport.findAnnotation(owner.getElement(), CastellanTest.class).orElseThrow();
       EmbeddedCastellan cluster = builderOf(annotation).start();
-      stored = new StoredCluster(cluster, cluster::close);
+      stored = new JUnitClusterResource(cluster, cluster::close);
       owner.getStore(NAMESPACE).put(owner.getUniqueId(), stored);
     }
     return stored.cluster();
   }
 
-  private static @Nullable StoredCluster storedIn(ExtensionContext owner) {
-    return owner.getStore(NAMESPACE).get(owner.getUniqueId(), StoredCluster.class);
+  private static @Nullable JUnitClusterResource storedIn(ExtensionContext owner) {
+    return owner.getStore(NAMESPACE).get(owner.getUniqueId(), JUnitClusterResource.class);
   }
 
   /** Returns the context of the innermost method or class that has the annotation. */

@@ -194,7 +194,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
     }
   }
 
-  private static EmbeddedCastellan start(ClusterSpec spec, Map<String, Integer> topics) {
+  private static EmbeddedCastellan start(TestClusterSpec spec, Map<String, Integer> topics) {
     for (int attempt = 1; ; attempt++) {
       EmbeddedCastellan cluster = new EmbeddedCastellan(!spec.brokerOverrides().isEmpty());
       try {
@@ -219,7 +219,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
         && (failure instanceof BindException || isBindFailure(failure.getCause()));
   }
 
-  private synchronized void startNodes(ClusterSpec spec) {
+  private synchronized void startNodes(TestClusterSpec spec) {
     try {
       spec.createNodes(directory.path(), ports)
           .forEach(config -> nodes.add(new EmbeddedNode(this, config)));
@@ -432,7 +432,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
         overrides.putAll(brokerConfigByNode.getOrDefault(id, Map.of()));
         brokers.add(overrides);
       }
-      return EmbeddedCastellan.start(new ClusterSpec(nodes, zooKeeperConfig, brokers), topics);
+      return EmbeddedCastellan.start(new TestClusterSpec(nodes, zooKeeperConfig, brokers), topics);
     }
   }
 }

@@ -20,7 +20,7 @@ public final class EmbeddedNode {
   private static final int PROBE_TIMEOUT_MS = 1_000;
 
   private final EmbeddedCastellan cluster;
-  private final NodeConfig config;
+  private final EmbeddedNodeConfig config;
 
   /**
    * The node's current run, or null while the node is stopped. Written while holding the cluster's
@@ -42,7 +42,7 @@ public final class EmbeddedNode {
     }
   }
 
-  EmbeddedNode(EmbeddedCastellan cluster, NodeConfig config) {
+  EmbeddedNode(EmbeddedCastellan cluster, EmbeddedNodeConfig config) {
     this.cluster = cluster;
     this.config = config;
   }
@@ -77,7 +77,7 @@ public final class EmbeddedNode {
 
   /** Returns the {@code host:port} of this node's ZooKeeper server. */
   public String zooKeeperConnect() {
-    return NodeConfig.HOST + ":" + config.clientPort();
+    return EmbeddedNodeConfig.HOST + ":" + config.clientPort();
   }
 
   /**
@@ -214,7 +214,7 @@ public final class EmbeddedNode {
   /** Returns whether the ZooKeeper server is part of a quorum, so that it accepts sessions. */
   boolean isZooKeeperServing() {
     try (Socket socket = new Socket(Proxy.NO_PROXY)) {
-      socket.connect(NodeConfig.address(config.clientPort()), PROBE_TIMEOUT_MS);
+      socket.connect(EmbeddedNodeConfig.address(config.clientPort()), PROBE_TIMEOUT_MS);
       socket.setSoTimeout(PROBE_TIMEOUT_MS);
       // The srvr command is always allowed, regardless of 4lw.commands.whitelist.
       socket.getOutputStream().write("srvr".getBytes(US_ASCII));

@@ -30,7 +30,7 @@ final class FreePorts {
       try (ServerSocket probe = new ServerSocket()) {
         if (RESERVED.add(port)) {
           taken.add(port);
-          probe.bind(NodeConfig.address(port));
+          probe.bind(EmbeddedNodeConfig.address(port));
           return port;
         }
       } catch (IOException inUse) {
@@ -38,7 +38,8 @@ final class FreePorts {
       }
     }
     throw new IllegalStateException(
-        "Cannot bind a port from " + FIRST + " to " + END + " on " + NodeConfig.HOST, lastFailure);
+        "Cannot bind a port from " + FIRST + " to " + END + " on " + EmbeddedNodeConfig.HOST,
+        lastFailure);
   }
 
   void releaseAll() {

@@ -27,7 +27,8 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   private static final String PACKED_DIRECTORY = "META-INF/castellan/server/";
-  private static final String ENTRY_POINT = "io.castellan.testkit.internal.IsolatedServer";
+  private static final String ENTRY_POINT =
+      "io.castellan.testkit.internal.ClassLoaderIsolatedServer";
   private static final ServerClassLoader INSTANCE = new ServerClassLoader();
 
   /**
@@ -61,7 +62,7 @@ final class ServerClassLoader extends ClassLoader {
    *
    * @throws IllegalArgumentException if the config is invalid
    */
-  static ServerHandle newServer(NodeConfig config) {
+  static ServerHandle newServer(EmbeddedNodeConfig config) {
     try {
       return INSTANCE
           .loadClass(ENTRY_POINT)

@@ -20,10 +20,11 @@ class CastellanContainerTest {
 
     try (CastellanContainer castellan = new CastellanContainer(String.valueOf(image))) {
       castellan.start();
-      Clients.send(castellan.bootstrapServers(), "orders", "one");
+      KafkaTestClients.send(castellan.bootstrapServers(), "orders", "one");
 
-      assertEquals(List.of("one"), Clients.receive(castellan.bootstrapServers(), "orders", 1));
-      try (ZooKeeper zk = Clients.zooKeeper(castellan.zooKeeperConnect())) {
+      assertEquals(
+          List.of("one"), KafkaTestClients.receive(castellan.bootstrapServers(), "orders", 1));
+      try (ZooKeeper zk = KafkaTestClients.zooKeeper(castellan.zooKeeperConnect())) {
         assertNotNull(zk.exists("/brokers/topics/orders", false));
       }
     }

@@ -28,11 +28,11 @@ class EmbeddedCastellanTest {
     try (EmbeddedCastellan first = EmbeddedCastellan.builder().topic("orders", 3).start();
         EmbeddedCastellan second =
             EmbeddedCastellan.builder().brokerConfig("num.partitions", "4").start();
-        Admin admin = Clients.admin(second.bootstrapServers())) {
-      Clients.send(first.bootstrapServers(), "orders", "one");
-      Clients.send(second.bootstrapServers(), "events", "two");
+        Admin admin = KafkaTestClients.admin(second.bootstrapServers())) {
+      KafkaTestClients.send(first.bootstrapServers(), "orders", "one");
+      KafkaTestClients.send(second.bootstrapServers(), "events", "two");
 
-      assertEquals(List.of("one"), Clients.receive(first.bootstrapServers(), "orders", 1));
+      assertEquals(List.of("one"), KafkaTestClients.receive(first.bootstrapServers(), "orders", 1));
       assertEquals(Set.of("events"), admin.listTopics().names().get());
       var topics = admin.describeTopics(List.of("events")).allTopicNames().get();
       assertEquals(4, topics.values().iterator().next().partitions().size());
@@ -46,17 +46,18 @@ class EmbeddedCastellanTest {
       String servers = castellan.bootstrapServers();
       Path marker = node.directory().resolve("kafka/.kafka_cleanshutdown");
 
-      Clients.send(servers, "orders", "before stop");
+      KafkaTestClients.send(servers, "orders", "before stop");
       node.stop();
       assertFalse(node.isRunning());
       assertTrue(Files.exists(marker));
       node.start();
-      Clients.send(servers, "orders", "before kill");
+      KafkaTestClients.send(servers, "orders", "before kill");
       node.kill();
       assertFalse(Files.exists(marker));
       node.start();
 
-      assertEquals(List.of("before stop", "before kill"), Clients.receive(servers, "orders", 2));
+      assertEquals(
+          List.of("before stop", "before kill"), KafkaTestClients.receive(servers, "orders", 2));
     }
   }
 
@@ -65,11 +66,11 @@ class EmbeddedCastellanTest {
     try (EmbeddedCastellan cluster =
         EmbeddedCastellan.builder().nodes(3).topic("orders", 3).start()) {
       String servers = cluster.bootstrapServers();
-      Clients.send(servers, "orders", "all up");
+      KafkaTestClients.send(servers, "orders", "all up");
 
       cluster.node(1).kill();
-      Clients.send(servers, "orders", "one down");
-      assertEquals(List.of("all up", "one down"), Clients.receive(servers, "orders", 2));
+      KafkaTestClients.send(servers, "orders", "one down");
+      assertEquals(List.of("all up", "one down"), KafkaTestClients.receive(servers, "orders", 2));
 
       cluster.nodes().forEach(EmbeddedNode::stop);
       assertMessage(
@@ -78,7 +79,7 @@ class EmbeddedCastellanTest {
           () -> cluster.createTopic("late", 1));
       cluster.nodes().forEach(EmbeddedNode::start);
       cluster.createTopic("late", 1);
-      assertEquals(List.of("all up", "one down"), Clients.receive(servers, "orders", 2));
+      assertEquals(List.of("all up", "one down"), KafkaTestClients.receive(servers, "orders", 2));
     }
   }
 
@@ -100,7 +101,7 @@ class EmbeddedCastellanTest {
   private static boolean isRegistered(EmbeddedCastellan cluster, int brokerId) throws Exception {
     // Node 3 is already running, so this only waits for a ZooKeeper leader.
     cluster.node(3).start();
-    try (ZooKeeper zk = Clients.zooKeeper(cluster.node(3).zooKeeperConnect())) {
+    try (ZooKeeper zk = KafkaTestClients.zooKeeper(cluster.node(3).zooKeeperConnect())) {
       zk.sync("/");
       return zk.exists("/brokers/ids/" + brokerId, false) != null;
     }
@@ -113,7 +114,7 @@ class EmbeddedCastellanTest {
                 .zooKeeperOnly()
                 .zooKeeperConfig("zookeeper.extendedTypesEnabled", "true")
                 .start();
-        ZooKeeper zk = Clients.zooKeeper(castellan.zooKeeperConnect())) {
+        ZooKeeper zk = KafkaTestClients.zooKeeper(castellan.zooKeeperConnect())) {
       zk.create(
           "/ttl", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT_WITH_TTL, null, 600_000);
 
@@ -139,7 +140,7 @@ class EmbeddedCastellanTest {
             .brokerConfig("auto.create.topics.enable", "false")
             .topic("orders", 1)
             .start()) {
-      Clients.send(
+      KafkaTestClients.send(
           Map.of(
               "bootstrap.servers",
               castellan.bootstrapServers("SASL_PLAINTEXT"),
@@ -207,7 +208,7 @@ class EmbeddedCastellanTest {
   @Test
   void portInUseFailsTheStart() throws Exception {
     try (ServerSocket taken = new ServerSocket()) {
-      taken.bind(NodeConfig.address(0));
+      taken.bind(EmbeddedNodeConfig.address(0));
       String address = "127.0.0.1:" + taken.getLocalPort();
 
       assertMessage(

@@ -104,7 +104,7 @@ class JUnitExtensionTest {
       Files.move(logs, logs.resolveSibling("gone"));
       Files.writeString(logs, "not a directory");
       requireNonNull(node.startedServer()).createTopic("orders", 1, 1, Map.of());
-      Conditions.eventually(60, () -> assertFalse(node.isRunning()));
+      AssertionPoller.eventually(60, () -> assertFalse(node.isRunning()));
     }
   }
 

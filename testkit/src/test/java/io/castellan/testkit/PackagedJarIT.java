@@ -30,18 +30,18 @@ class PackagedJarIT {
     String servers = castellan.bootstrapServers();
     List<String> codecs = List.of("none", "gzip", "snappy", "lz4", "zstd");
     for (String codec : codecs) {
-      Clients.send(
+      KafkaTestClients.send(
           Map.of("bootstrap.servers", servers, "compression.type", codec), "orders", codec);
     }
     castellan.node(1).restart();
 
-    assertEquals(codecs, Clients.receive(servers, "orders", codecs.size()));
+    assertEquals(codecs, KafkaTestClients.receive(servers, "orders", codecs.size()));
   }
 
   @Test
   void brokerExposesNoneOfTheApplicationsLoggers(EmbeddedCastellan castellan) throws Exception {
     ConfigResource loggers = new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1");
-    try (Admin admin = Clients.admin(castellan.bootstrapServers())) {
+    try (Admin admin = KafkaTestClients.admin(castellan.bootstrapServers())) {
       assertEquals(
           Map.of(loggers, new Config(List.of())),
           admin.describeConfigs(List.of(loggers)).all().get());

@@ -83,7 +83,7 @@ class ResourceLeakTest {
 
     // Descriptors are counted before a garbage collection can close any that were leaked.
     assertTrue(openDescriptors() <= descriptors, descriptors + " -> " + openDescriptors());
-    Conditions.eventually(
+    AssertionPoller.eventually(
         5,
         () -> {
           Set<Thread> left = new HashSet<>(Thread.getAllStackTraces().keySet());
@@ -94,7 +94,7 @@ class ResourceLeakTest {
     assertEquals(mbeans, mbeans());
     System.getProperties().remove("user.timezone"); // The JDK sets this property lazily.
     assertEquals(properties, Map.copyOf(System.getProperties()));
-    Conditions.eventually(
+    AssertionPoller.eventually(
         5,
         () -> {
           long heapGrowth = usedHeap() - heap;
@@ -112,9 +112,9 @@ class ResourceLeakTest {
       if (number % 10 == 0) {
         String servers = castellan.bootstrapServers();
         String codec = number % 20 == 0 ? "snappy" : "zstd";
-        Clients.send(
+        KafkaTestClients.send(
             Map.of("bootstrap.servers", servers, "compression.type", codec), "orders", "a");
-        Clients.receive(servers, "orders", 1);
+        KafkaTestClients.receive(servers, "orders", 1);
       }
       if (number % 2 == 1) {
         castellan.node(1).stop();

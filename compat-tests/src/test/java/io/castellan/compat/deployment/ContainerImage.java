@@ -28,10 +28,10 @@ record ContainerImage(Path root, YamlNode config) {
         System.getProperty(BASE_PROPERTY) != null || System.getProperty(IMAGE_PROPERTY) != null,
         "Set -D%s to a Debian image to build on, or -D%s to a Castellan image"
             .formatted(BASE_PROPERTY, IMAGE_PROPERTY));
-    assumeTrue(Command.of("unshare", "--net", "true").succeeds(), "Namespaces need root");
+    assumeTrue(ExternalCommand.of("unshare", "--net", "true").succeeds(), "Namespaces need root");
     for (String program : List.of("buildah", "ip", "kcat", "openssl", "socat")) {
       ExternalProgramRunner.assumeInstalled(
-          Command.of("which", program).succeeds(), program + " is not installed");
+          ExternalCommand.of("which", program).succeeds(), program + " is not installed");
     }
     if (instance == null) {
       String image = System.getProperty(IMAGE_PROPERTY);
@@ -47,7 +47,8 @@ record ContainerImage(Path root, YamlNode config) {
   private static String build() {
     Path home = CastellanProcessLauncher.home();
     String tag = "localhost/castellan-under-test";
-    Command.of("buildah", "build", "--format", "docker", "--layers", "--isolation", "chroot")
+    ExternalCommand.of(
+            "buildah", "build", "--format", "docker", "--layers", "--isolation", "chroot")
         .with("--build-arg", "BASE_IMAGE=" + System.getProperty(BASE_PROPERTY), "--tag", tag)
         .with("--file", home.resolve("config/docker/Dockerfile").toString(), home.toString())
         .withTimeout(Await.scaledTimeout(1800))
@@ -56,13 +57,16 @@ record ContainerImage(Path root, YamlNode config) {
   }
 
   private static ContainerImage mount(String image) {
-    String container = Command.of("buildah", "from", "--pull-never", image).output().strip();
-    Runtime.getRuntime().addShutdownHook(new Thread(Command.of("buildah", "rm", container)::run));
+    String container =
+        ExternalCommand.of("buildah", "from", "--pull-never", image).output().strip();
+    Runtime.getRuntime()
+        .addShutdownHook(new Thread(ExternalCommand.of("buildah", "rm", container)::run));
     String json =
-        Command.of("buildah", "inspect", "--type", "image", "--format", "{{.Config}}", image)
+        ExternalCommand.of(
+                "buildah", "inspect", "--type", "image", "--format", "{{.Config}}", image)
             .output();
     return new ContainerImage(
-        Path.of(Command.of("buildah", "mount", container).output().strip()),
+        Path.of(ExternalCommand.of("buildah", "mount", container).output().strip()),
         YamlNode.parse(json).get("config"));
   }
 }

@@ -41,7 +41,7 @@ class ContainerImageTest {
     spec.user = user;
     spec.readOnlyRoot = true;
     spec.reportMemoryLimit(512 << 20);
-    Container container = new Container(spec, network);
+    LinuxNamespaceContainer container = new LinuxNamespaceContainer(spec, network);
     container.awaitHealthy();
     network.publish(9092, "castellan", 9092);
     Kcat client = Kcat.of(network, "localhost:9092");
@@ -65,7 +65,7 @@ class ContainerImageTest {
     container.terminate();
     assertEquals(143, container.awaitExit());
     assertTrue(container.log().contains("Castellan has shut down"), container.log());
-    new Container(spec, network).awaitHealthy();
+    new LinuxNamespaceContainer(spec, network).awaitHealthy();
     network.publish(9092, "castellan", 9092);
     assertEquals(List.of("first"), client.consume());
   }
@@ -83,8 +83,8 @@ class ContainerImageTest {
         """);
     Path logs = broker.addVolume("/var/lib/kafka/data");
 
-    new Container(zooKeeper, network).awaitHealthy();
-    new Container(broker, network).awaitHealthy();
+    new LinuxNamespaceContainer(zooKeeper, network).awaitHealthy();
+    new LinuxNamespaceContainer(broker, network).awaitHealthy();
     Kcat.of(network, "kafka:9092").produce("first");
 
     assertTrue(Files.isDirectory(snapshots.resolve("version-2")));
@@ -104,7 +104,7 @@ class ContainerImageTest {
 
   @Test
   void threeNodeComposeFileSurvivesTheLossOfANode() throws Exception {
-    List<Container> nodes = composeUp("compose-cluster.yaml");
+    List<LinuxNamespaceContainer> nodes = composeUp("compose-cluster.yaml");
     Kcat client = Kcat.of(network, "localhost:9092,localhost:9093,localhost:9094");
     client.produce("first");
 
@@ -115,9 +115,9 @@ class ContainerImageTest {
   }
 
   /** Starts the services of a compose file and waits until they are healthy. */
-  private List<Container> composeUp(String name) throws IOException {
+  private List<LinuxNamespaceContainer> composeUp(String name) throws IOException {
     Path file = CastellanProcessLauncher.home().resolve("config/docker").resolve(name);
-    List<Container> containers = new ArrayList<>();
+    List<LinuxNamespaceContainer> containers = new ArrayList<>();
     for (Map.Entry<String, YamlNode> entry :
         YamlNode.parse(Files.readString(file)).get("services").entries().entrySet()) {
       YamlNode service = entry.getValue();
@@ -128,17 +128,17 @@ class ContainerImageTest {
       for (String path : service.get("tmpfs").texts()) {
         spec.addEmptyDirectory(path);
       }
-      containers.add(new Container(spec, network));
+      containers.add(new LinuxNamespaceContainer(spec, network));
       for (String mapping : service.get("ports").texts()) {
         String[] parts = mapping.split(":", -1);
         network.publish(Integer.parseInt(parts[1]), entry.getKey(), Integer.parseInt(parts[2]));
       }
     }
-    containers.forEach(Container::awaitHealthy);
+    containers.forEach(LinuxNamespaceContainer::awaitHealthy);
     return containers;
   }
 
-  private static String shell(Container container, String script) {
+  private static String shell(LinuxNamespaceContainer container, String script) {
     return container.exec("sh", "-c", script).output();
   }
 }

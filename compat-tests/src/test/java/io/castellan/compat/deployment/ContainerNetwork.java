@@ -25,7 +25,7 @@ final class ContainerNetwork implements AutoCloseable {
   private final Map<String, String> addresses = new LinkedHashMap<>();
   private final Map<Integer, Process> forwarders = new LinkedHashMap<>();
   private final List<String> namespaces = new ArrayList<>();
-  private final List<Container> containers = new ArrayList<>();
+  private final List<LinuxNamespaceContainer> containers = new ArrayList<>();
 
   ContainerNetwork(Path directory) throws IOException {
     hostsFile = directory.resolve("hosts");
@@ -67,7 +67,7 @@ final class ContainerNetwork implements AutoCloseable {
     if (previous != null) {
       stop(previous);
     }
-    Command socat =
+    ExternalCommand socat =
         onHost("socat", "TCP-LISTEN:" + hostPort + ",fork,reuseaddr")
             .with("TCP:" + Objects.requireNonNull(addresses.get(name)) + ":" + port);
     forwarders.put(
@@ -83,8 +83,8 @@ final class ContainerNetwork implements AutoCloseable {
    * Returns a command that runs a locally installed program in the network namespace that simulates
    * the container host.
    */
-  Command onHost(String... command) {
-    return Command.of("ip", "netns", "exec", hostNamespace, "sh", "-c")
+  ExternalCommand onHost(String... command) {
+    return ExternalCommand.of("ip", "netns", "exec", hostNamespace, "sh", "-c")
         .with("mount --bind \"$0\" /etc/hosts && exec \"$@\"", hostsFile.toString())
         .with(command);
   }
@@ -94,19 +94,20 @@ final class ContainerNetwork implements AutoCloseable {
   }
 
   /** Makes {@link #close} kill the container. */
-  void register(Container container) {
+  void register(LinuxNamespaceContainer container) {
     containers.add(container);
   }
 
   @Override
   public void close() {
-    containers.forEach(Container::kill);
+    containers.forEach(LinuxNamespaceContainer::kill);
     forwarders.values().forEach(ContainerNetwork::stop);
-    namespaces.forEach(namespace -> Command.of("ip", "netns", "delete", namespace).output());
+    namespaces.forEach(
+        namespace -> ExternalCommand.of("ip", "netns", "delete", namespace).output());
   }
 
   private void addNamespace(String namespace) {
-    Command.of("ip", "netns", "add", namespace).output();
+    ExternalCommand.of("ip", "netns", "add", namespace).output();
     namespaces.add(namespace);
     ip(namespace, "link set lo up");
   }
@@ -118,7 +119,7 @@ final class ContainerNetwork implements AutoCloseable {
   }
 
   private static void ip(String namespace, String arguments) {
-    Command.of("ip", "-n", namespace).with(arguments.split(" ", -1)).output();
+    ExternalCommand.of("ip", "-n", namespace).with(arguments.split(" ", -1)).output();
   }
 
   private static void stop(Process forwarder) {

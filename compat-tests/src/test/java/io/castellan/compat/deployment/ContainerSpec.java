@@ -50,7 +50,7 @@ final class ContainerSpec {
   Path addVolume(String path) {
     Path volume = directory.resolve("volume" + path.replace('/', '-'));
     if (!Files.exists(volume)) {
-      Command.of("cp", "-a", image.root() + path, volume.toString()).output();
+      ExternalCommand.of("cp", "-a", image.root() + path, volume.toString()).output();
     }
     mount(volume, path, false);
     return volume;
@@ -59,7 +59,7 @@ final class ContainerSpec {
   /** Mounts an empty directory that every user can write to. */
   void addEmptyDirectory(String path) throws IOException {
     Path empty = Files.createTempDirectory(directory, "empty");
-    Command.of("chmod", "777", empty.toString()).output();
+    ExternalCommand.of("chmod", "777", empty.toString()).output();
     mount(empty, path, false);
   }
 

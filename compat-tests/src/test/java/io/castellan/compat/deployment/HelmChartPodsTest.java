@@ -30,7 +30,7 @@ class HelmChartPodsTest {
 
   HelmChartPodsTest(@TempDir Path directory) throws IOException {
     ContainerImage unused = ContainerImage.get();
-    RenderedChart.assumeHelmIsInstalled();
+    RenderedHelmChart.assumeHelmIsInstalled();
     this.directory = directory;
     network = new ContainerNetwork(directory);
   }
@@ -43,7 +43,7 @@ class HelmChartPodsTest {
   @Test
   void threePodClusterSurvivesKilledPodAndRollingRestart() throws Exception {
     SimulatedStatefulSet set = install("{}");
-    Container first = set.start(0);
+    LinuxNamespaceContainer first = set.start(0);
     first.await("the broker to wait for a quorum", () -> first.log().contains("Refusing a Zoo"));
     assertFalse(set.probe(0, "readinessProbe").succeeds());
     assertTrue(set.probe(0, "livenessProbe").succeeds());
@@ -93,7 +93,7 @@ class HelmChartPodsTest {
     assertTrue(outside.metadata().output().contains("at 192.0.2.1:30094"));
     assertTrue(login(BROKERS, "admin", "wrong").metadata().run().err().contains("SASL"));
     assertFalse(login(BROKERS.replace("9092", "9093"), "admin", PASSWORD).metadata().succeeds());
-    Command.Result denied =
+    ExternalCommand.Result denied =
         login(BROKERS, "alice", "alice-secret").command().with("-C", "-t", "events", "-e").run();
     assertTrue(denied.err().contains("Topic authorization failed"), denied.err());
     assertTrue(network.onHost("nc", "-z", "castellan-0", "9092").succeeds());
@@ -119,7 +119,7 @@ class HelmChartPodsTest {
     set.awaitReady(0, 1);
 
     writeSecret("nodes", "password", "second");
-    Container stranger = set.start(2);
+    LinuxNamespaceContainer stranger = set.start(2);
 
     stranger.await(
         "the other pods to reject it",
@@ -138,7 +138,7 @@ class HelmChartPodsTest {
             tls: {enabled: true, existingSecret: certificate, clientAuth: required}
             zookeeper: {existingSecret: zookeeper-users}
             """);
-    Container pod = set.start(0);
+    LinuxNamespaceContainer pod = set.start(0);
     set.awaitReady(0);
     Kcat anonymous =
         Kcat.of(network, "castellan-0." + POD_DOMAIN + ":9092")
@@ -155,7 +155,7 @@ class HelmChartPodsTest {
             + " username=app password=\"app-secret\"; };");
     String login = " -Djava.security.auth.login.config=/tmp/jaas.conf -Dzookeeper.fips-mode=false";
     assertTrue(listTopicsInZooKeeper(pod, login).out().contains("[events]"));
-    Command.Result withoutLogin = listTopicsInZooKeeper(pod, "");
+    ExternalCommand.Result withoutLogin = listTopicsInZooKeeper(pod, "");
     assertNotEquals(0, withoutLogin.exitCode(), withoutLogin.toString());
 
     issueCertificate();
@@ -172,7 +172,7 @@ class HelmChartPodsTest {
     writeSecret("users", "admin", "admin-secret");
     SimulatedStatefulSet set =
         install("{replicaCount: 1, sasl: {enabled: true, existingSecret: users}}");
-    Container pod = set.start(0);
+    LinuxNamespaceContainer pod = set.start(0);
     set.awaitReady(0);
     Files.writeString(
         pod.root().resolve("tmp/admin.properties"),
@@ -197,15 +197,17 @@ class HelmChartPodsTest {
   @Test
   void keyThatDoesNotMatchTheCertificateStopsThePod() throws Exception {
     createCertificate();
-    writeSecret("certificate", "tls.key", Command.of("openssl", "genrsa").output());
+    writeSecret("certificate", "tls.key", ExternalCommand.of("openssl", "genrsa").output());
 
-    Container pod = install("tls: {enabled: true, existingSecret: certificate}").start(0);
+    LinuxNamespaceContainer pod =
+        install("tls: {enabled: true, existingSecret: certificate}").start(0);
 
     assertEquals(2, pod.awaitExit());
     assertTrue(pod.log().contains("is not the unencrypted PEM key of tls.crt"), pod.log());
   }
 
-  private static Command.Result listTopicsInZooKeeper(Container pod, String options) {
+  private static ExternalCommand.Result listTopicsInZooKeeper(
+      LinuxNamespaceContainer pod, String options) {
     String tls =
         "-Dzookeeper.client.secure=true"
             + " -Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty"
@@ -217,7 +219,7 @@ class HelmChartPodsTest {
   }
 
   private SimulatedStatefulSet install(String values) throws IOException {
-    return new SimulatedStatefulSet(RenderedChart.of(values), network, directory);
+    return new SimulatedStatefulSet(RenderedHelmChart.of(values), network, directory);
   }
 
   private Kcat login(String brokers, String user, String password) throws IOException {
@@ -232,7 +234,7 @@ class HelmChartPodsTest {
   private static void awaitFullIsr(Kcat client) {
     Await.until(
         "three in-sync replicas",
-        Container.TIMEOUT,
+        LinuxNamespaceContainer.TIMEOUT,
         () -> client.metadata().output().matches("(?s).*isrs: \\d+,\\d+,\\d+.*"));
   }
 
@@ -246,7 +248,8 @@ class HelmChartPodsTest {
 
   private void createCertificate() throws IOException {
     Files.createDirectory(directory.resolve("certificate"));
-    Command.of("openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", "/CN=CA")
+    ExternalCommand.of(
+            "openssl", "req", "-x509", "-newkey", "rsa:2048", "-noenc", "-subj", "/CN=CA")
         .with("-keyout", directory.resolve("ca.key").toString(), "-out", certificateFile("ca.crt"))
         .output();
     issueCertificate();
@@ -254,8 +257,9 @@ class HelmChartPodsTest {
 
   /** Writes a new certificate and its key, which is in PKCS#1 format as with cert-manager. */
   private void issueCertificate() throws IOException {
-    writeSecret("certificate", "tls.key", Command.of("openssl", "genrsa", "-traditional").output());
-    Command.of("openssl", "req", "-x509", "-subj", "/CN=castellan")
+    writeSecret(
+        "certificate", "tls.key", ExternalCommand.of("openssl", "genrsa", "-traditional").output());
+    ExternalCommand.of("openssl", "req", "-x509", "-subj", "/CN=castellan")
         .with("-key", certificateFile("tls.key"), "-out", certificateFile("tls.crt"))
         .with("-CA", certificateFile("ca.crt"), "-CAkey", directory.resolve("ca.key").toString())
         .with("-addext", "basicConstraints=CA:FALSE")

@@ -26,13 +26,14 @@ class HelmChartTest {
 
   @BeforeEach
   void requireHelm() {
-    RenderedChart.assumeHelmIsInstalled();
+    RenderedHelmChart.assumeHelmIsInstalled();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"{}", "replicaCount: 1", SECURED + "external: {enabled: true}"})
   void passesStrictLint(String values) {
-    Command.of("helm", "lint", "--strict", RenderedChart.DIRECTORY.toString(), "--values", "-")
+    ExternalCommand.of(
+            "helm", "lint", "--strict", RenderedHelmChart.DIRECTORY.toString(), "--values", "-")
         .withInput(values)
         .output();
   }
@@ -60,7 +61,7 @@ class HelmChartTest {
           zookeeper: {config: {clientPort: 1}}                | which the chart manages
           """)
   void rejectsInvalidValuesAndNamesTheCause(String values, String expectedError) {
-    Command.Result result = RenderedChart.template(values).run();
+    ExternalCommand.Result result = RenderedHelmChart.template(values).run();
 
     assertNotEquals(0, result.exitCode());
     assertTrue(result.err().contains(expectedError), result.err());
@@ -70,10 +71,10 @@ class HelmChartTest {
   @ValueSource(ints = {1, 3})
   void serverAcceptsTheRenderedVariablesWithoutUnknownKeys(int replicas, @TempDir Path home) {
     Map<String, String> environment =
-        RenderedChart.of("replicaCount: " + replicas).environment("castellan-0", "192.0.2.1");
+        RenderedHelmChart.of("replicaCount: " + replicas).environment("castellan-0", "192.0.2.1");
 
-    Command.Result result =
-        Command.of("env")
+    ExternalCommand.Result result =
+        ExternalCommand.of("env")
             .with(environment.entrySet().stream().map(Object::toString).toList())
             .with("ZOO_DATA_DIR=" + home.resolve("zk"), "ZOO_DATA_LOG_DIR=" + home.resolve("zk"))
             .with("KAFKA_LOG_DIRS=" + home.resolve("kafka"))
@@ -86,7 +87,7 @@ class HelmChartTest {
 
   @Test
   void podsOfANewEnsembleStartTogetherAndResolveEachOtherBeforeTheyAreReady() {
-    RenderedChart chart = RenderedChart.of("{}");
+    RenderedHelmChart chart = RenderedHelmChart.of("{}");
     YamlNode headless = chart.named("Service", chart.statefulSetSpec().get("serviceName").text());
 
     assertEquals("Parallel", chart.statefulSetSpec().get("podManagementPolicy").text());
@@ -98,7 +99,7 @@ class HelmChartTest {
   @Test
   void chartConfigValuesReachTheEnvironmentVerbatimAndOverrideDefaults() {
     Map<String, String> environment =
-        RenderedChart.of(
+        RenderedHelmChart.of(
                 """
                 config:
                   log.retention.bytes: 107374182400
@@ -116,8 +117,8 @@ class HelmChartTest {
 
   @Test
   void eachLoadBalancerSelectsOnePodAndIsAnnotatedWithItsHost() {
-    RenderedChart chart =
-        RenderedChart.of(
+    RenderedHelmChart chart =
+        RenderedHelmChart.of(
             """
             external:
               enabled: true
@@ -139,7 +140,7 @@ class HelmChartTest {
   @Test
   void securedReleaseHasNoServicePortForZooKeeperClients() {
     List<String> ports =
-        RenderedChart.of(SECURED).all("Service").stream()
+        RenderedHelmChart.of(SECURED).all("Service").stream()
             .flatMap(service -> service.get("spec", "ports").items().stream())
             .map(port -> port.get("targetPort").text())
             .toList();

@@ -3,13 +3,13 @@ package io.castellan.compat.deployment;
 import java.util.List;
 
 /** A Kafka client on the host of a {@link ContainerNetwork}, for the topic "events". */
-record Kcat(Command command) {
+record Kcat(ExternalCommand command) {
   static Kcat of(ContainerNetwork network, String bootstrapServers) {
     return new Kcat(network.onHost("kcat", "-b", bootstrapServers));
   }
 
   Kcat with(String... properties) {
-    Command configured = command;
+    ExternalCommand configured = command;
     for (String property : properties) {
       configured = configured.with("-X", property);
     }
@@ -26,7 +26,7 @@ record Kcat(Command command) {
     return values.lines().distinct().sorted().toList();
   }
 
-  Command metadata() {
+  ExternalCommand metadata() {
     return command.with("-L");
   }
 }

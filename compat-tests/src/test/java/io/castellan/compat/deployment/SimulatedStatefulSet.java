@@ -16,16 +16,16 @@ import java.util.Objects;
 final class SimulatedStatefulSet {
   static final String POD_DOMAIN = "castellan-headless.streams.svc.cluster.local";
 
-  private final RenderedChart chart;
+  private final RenderedHelmChart chart;
   private final ContainerNetwork network;
   private final Path directory;
-  private final Map<Integer, Container> pods = new HashMap<>();
+  private final Map<Integer, LinuxNamespaceContainer> pods = new HashMap<>();
 
   /**
    * Creates the simulation. A Secret that the chart expects to exist must be a subdirectory of
    * {@code directory}, with one file per key.
    */
-  SimulatedStatefulSet(RenderedChart chart, ContainerNetwork network, Path directory)
+  SimulatedStatefulSet(RenderedHelmChart chart, ContainerNetwork network, Path directory)
       throws IOException {
     this.chart = chart;
     this.network = network;
@@ -47,7 +47,7 @@ final class SimulatedStatefulSet {
   }
 
   /** Creates a pod, with a new IP address and the persistent volumes of its predecessor. */
-  Container start(int ordinal) throws IOException {
+  LinuxNamespaceContainer start(int ordinal) throws IOException {
     String name = "castellan-" + ordinal;
     ContainerSpec spec = new ContainerSpec(ContainerImage.get(), directory, name);
     spec.names.add(name + "." + POD_DOMAIN);
@@ -61,18 +61,18 @@ final class SimulatedStatefulSet {
     for (YamlNode mount : chart.container().get("volumeMounts").items()) {
       mountVolume(spec, mount.get("name").text(), mount.get("mountPath").text());
     }
-    Container pod = new Container(spec, network);
+    LinuxNamespaceContainer pod = new LinuxNamespaceContainer(spec, network);
     pods.put(ordinal, pod);
     publishNodePorts(name);
     return pod;
   }
 
-  Container pod(int ordinal) {
+  LinuxNamespaceContainer pod(int ordinal) {
     return Objects.requireNonNull(pods.get(ordinal));
   }
 
   /** Returns the command of a pod's "readinessProbe" or "livenessProbe". */
-  Command probe(int ordinal, String probe) {
+  ExternalCommand probe(int ordinal, String probe) {
     return pod(ordinal).exec().with(chart.container().get(probe, "exec", "command").texts());
   }
 
@@ -94,7 +94,7 @@ final class SimulatedStatefulSet {
       // A volume claim: a new file system that belongs to root and to the pod's fsGroup.
       Path claim = spec.directory.resolve("claim-" + name);
       String group = chart.podSpec().get("securityContext", "fsGroup").text();
-      Command.of("install", "-d", "-g", group, "-m", "2775")
+      ExternalCommand.of("install", "-d", "-g", group, "-m", "2775")
           .with(claim.toString(), claim.resolve("lost+found").toString())
           .output();
       spec.mount(claim, path, false);

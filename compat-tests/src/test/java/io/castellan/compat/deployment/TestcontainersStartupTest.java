@@ -127,7 +127,7 @@ class TestcontainersStartupTest {
   private void assertServesAfterReadyLine(
       int clientPort, int brokerPort, String commands, String readyLine) throws IOException {
     String host = spec.names.get(0);
-    Container container = new Container(spec, network);
+    LinuxNamespaceContainer container = new LinuxNamespaceContainer(spec, network);
     network.publish(MAPPED_PORT, host, clientPort);
     Path script = container.root().resolve("tmp/script");
     Files.writeString(

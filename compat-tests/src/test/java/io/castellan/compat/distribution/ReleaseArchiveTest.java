@@ -30,10 +30,10 @@ class ReleaseArchiveTest {
 
   @Test
   void noticesListExactlyTheShippedLibraries() throws Exception {
-    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       Set<String> shipped = new TreeSet<>();
       for (String lib : List.of("lib", "lib/resolver")) {
-        for (Path jar : UnpackedArchive.list(archive.home().resolve(lib), "*.jar")) {
+        for (Path jar : UnpackedReleaseArchive.list(archive.home().resolve(lib), "*.jar")) {
           shipped.add(String.valueOf(jar.getFileName()).replaceAll("(-linux-\\w+)?\\.jar$", ""));
         }
       }
@@ -49,7 +49,7 @@ class ReleaseArchiveTest {
 
   @Test
   void startsAndStopsBothServersFromTheSampleFiles() throws Exception {
-    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/installation.md")) {
         assertTrue(Files.isRegularFile(archive.home().resolve(file)), file);
       }
@@ -70,7 +70,8 @@ class ReleaseArchiveTest {
 
       String log = Files.readString(archive.home().resolve("logs/castellan.log"));
       assertTrue(log.contains("Castellan has shut down"), log);
-      assertEquals(1, UnpackedArchive.list(archive.home().resolve("lib/cds"), "*.jsa").size());
+      assertEquals(
+          1, UnpackedReleaseArchive.list(archive.home().resolve("lib/cds"), "*.jsa").size());
     }
   }
 
@@ -81,7 +82,7 @@ class ReleaseArchiveTest {
   @Test
   void startOfFirstEnsembleMemberReturnsWithoutQuorum() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
-    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       String zooKeeper = configureEnsemble(archive);
       String file = brokerFile(archive, 0, PortAllocator.free(), zooKeeper);
 
@@ -99,7 +100,7 @@ class ReleaseArchiveTest {
   @Test
   void threeBrokerQuickstartClusterSurvivesKilledBroker() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
-    try (UnpackedArchive archive = new UnpackedArchive(directory)) {
+    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       String zooKeeper = configureEnsemble(archive);
       for (int id = 1; id <= 3; id++) {
         archive.run("zkServer.sh", "start", "zoo" + id + ".cfg");
@@ -133,7 +134,7 @@ class ReleaseArchiveTest {
   }
 
   /** Copies zoo_sample.cfg to zoo1.cfg, zoo2.cfg and zoo3.cfg, and returns the connect string. */
-  private String configureEnsemble(UnpackedArchive archive) throws IOException {
+  private String configureEnsemble(UnpackedReleaseArchive archive) throws IOException {
     List<String> servers = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
       servers.add(
@@ -152,8 +153,8 @@ class ReleaseArchiveTest {
     return String.join(",", addresses);
   }
 
-  private static String brokerFile(UnpackedArchive archive, int id, int port, String zooKeeper)
-      throws IOException {
+  private static String brokerFile(
+      UnpackedReleaseArchive archive, int id, int port, String zooKeeper) throws IOException {
     return copy(
         archive,
         "config/server.properties",
@@ -166,7 +167,8 @@ class ReleaseArchiveTest {
   }
 
   /** Copies a sample file with some of its lines replaced, and returns the name of the copy. */
-  private static String copy(UnpackedArchive archive, String from, String to, List<String> changes)
+  private static String copy(
+      UnpackedReleaseArchive archive, String from, String to, List<String> changes)
       throws IOException {
     List<String> lines = new ArrayList<>(Files.readAllLines(archive.home().resolve(from)));
     for (String change : changes) {

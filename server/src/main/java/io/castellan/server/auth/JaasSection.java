@@ -2,7 +2,7 @@ package io.castellan.server.auth;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigFileCharsetDecoder;
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -99,7 +99,7 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
 
   private static @Nullable Configuration configuration(@Nullable String file) throws IOException {
     if (file == null) {
-      if (EmbeddedMode.isEnabled()) {
+      if (EmbeddedServerFlag.isEnabled()) {
         // The JVM caches its default configuration on first use, even an empty one, and would then
         // ignore a JAAS file that the application names later.
         return null;

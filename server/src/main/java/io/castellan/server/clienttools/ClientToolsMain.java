@@ -33,14 +33,15 @@ final class ClientToolsMain {
     try (MavenClient maven = MavenClient.open(settings(), System.getenv())) {
       if (command.equals("install")) {
         Path directory = Path.of(arguments.get(0)).toAbsolutePath();
-        ToolInstaller installer = new ToolInstaller(directory, maven, ClientToolsMain::report);
+        ClientToolJarInstaller installer =
+            new ClientToolJarInstaller(directory, maven, ClientToolsMain::report);
         for (String file : arguments.subList(1, arguments.size())) {
-          installer.install(LockFile.read(Path.of(file)));
+          installer.install(DependencyLockFile.read(Path.of(file)));
         }
       } else {
         for (String file : arguments) {
-          LockFile lock = LockFile.read(Path.of(file));
-          List<PinnedJar> jars = maven.resolve(lock);
+          DependencyLockFile lock = DependencyLockFile.read(Path.of(file));
+          List<ChecksumPinnedJar> jars = maven.resolve(lock);
           lock.rewrite(jars);
           report("pinned " + jars.size() + " jars in " + file);
         }

@@ -71,7 +71,7 @@ final class MavenClient implements AutoCloseable {
     for (RemoteRepository repository : context.remoteRepositories()) {
       repositories.add(
           context.httpProxy() == null
-              ? EnvironmentProxy.apply(repository, environment)
+              ? HttpProxyEnvVars.apply(repository, environment)
               : repository);
     }
     return new MavenClient(context, repositories, isOffline(context));
@@ -128,7 +128,8 @@ final class MavenClient implements AutoCloseable {
   }
 
   /** Resolves the run-time class path of a lock file's requirements, as a Maven build would. */
-  List<PinnedJar> resolve(LockFile lock) throws IOException, ClientToolsException {
+  List<ChecksumPinnedJar> resolve(DependencyLockFile lock)
+      throws IOException, ClientToolsException {
     List<Exclusion> exclusions =
         lock.excluded().stream()
             .map(name -> name.split(":", -1))
@@ -145,10 +146,10 @@ final class MavenClient implements AutoCloseable {
     DependencyRequest request =
         new DependencyRequest(collect, DependencyFilterUtils.classpathFilter(JavaScopes.RUNTIME));
     try {
-      List<PinnedJar> jars = new ArrayList<>();
+      List<ChecksumPinnedJar> jars = new ArrayList<>();
       for (ArtifactResult result :
           context.repositorySystem().resolveDependencies(session, request).getArtifactResults()) {
-        jars.add(PinnedJar.of(coordinates(result.getArtifact()), file(result)));
+        jars.add(ChecksumPinnedJar.of(coordinates(result.getArtifact()), file(result)));
       }
       return jars;
     } catch (DependencyResolutionException e) {

@@ -61,7 +61,7 @@ public record ConsoleAlertConfig(
    * @throws ConfigException if a value is invalid, or if a webhook is set but the console has no
    *     access to Kafka
    */
-  static ConsoleAlertConfig of(Settings settings, @Nullable ConsoleKafkaAccess kafka) {
+  static ConsoleAlertConfig of(Settings settings, @Nullable ConsoleKafkaConnectionConfig kafka) {
     URI webhook = hasWebhook(settings) ? parseUrl(settings.getText(WEBHOOK_URL)) : null;
     if (webhook != null && kafka == null) {
       throw new ConfigException(

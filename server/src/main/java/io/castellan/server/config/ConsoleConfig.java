@@ -31,9 +31,9 @@ public record ConsoleConfig(
     InetSocketAddress address,
     @Nullable TlsSettings tls,
     Set<String> allowedHosts,
-    @Nullable ConsoleKafkaAccess kafka,
-    @Nullable ConsoleZooKeeperAccess zooKeeper,
-    ConsoleHistoryConfig history,
+    @Nullable ConsoleKafkaConnectionConfig kafka,
+    @Nullable ConsoleZooKeeperConnectionConfig zooKeeper,
+    ConsoleMetricHistoryConfig history,
     ConsoleAlertConfig alerts) {
 
   /** The prefix of all console keys. */
@@ -62,7 +62,7 @@ public record ConsoleConfig(
     return ofNode(
         entries(zooKeeper, broker == null ? null : broker.settings()),
         broker,
-        () -> ConsoleZooKeeperAccess.ofServer(zooKeeper, broker),
+        () -> ConsoleZooKeeperConnectionConfig.ofServer(zooKeeper, broker),
         defaultListener);
   }
 
@@ -87,7 +87,7 @@ public record ConsoleConfig(
   private static @Nullable ConsoleConfig ofNode(
       Map<String, String> entries,
       @Nullable BrokerConfig broker,
-      Supplier<@Nullable ConsoleZooKeeperAccess> zooKeeper,
+      Supplier<@Nullable ConsoleZooKeeperConnectionConfig> zooKeeper,
       @Nullable String defaultListener) {
     if (defaultListener != null) {
       entries.putIfAbsent(LISTENER, defaultListener);
@@ -116,7 +116,7 @@ public record ConsoleConfig(
     return create(
         settings,
         hosts,
-        broker == null ? null : ConsoleKafkaAccess.ofBroker(settings, broker),
+        broker == null ? null : ConsoleKafkaConnectionConfig.ofBroker(settings, broker),
         zooKeeper.get(),
         broker == null ? List.of() : LogSettings.dirs(broker.settings()));
   }
@@ -131,12 +131,14 @@ public record ConsoleConfig(
   public static ConsoleConfig standalone(
       Map<String, String> entries,
       List<HostPort> bootstrapServers,
-      @Nullable ConsoleZooKeeperAccess zooKeeper) {
+      @Nullable ConsoleZooKeeperConnectionConfig zooKeeper) {
     Settings settings = settings(entries);
     return create(
         settings,
         List.of(),
-        bootstrapServers.isEmpty() ? null : ConsoleKafkaAccess.remote(settings, bootstrapServers),
+        bootstrapServers.isEmpty()
+            ? null
+            : ConsoleKafkaConnectionConfig.remote(settings, bootstrapServers),
         zooKeeper,
         List.of());
   }
@@ -184,8 +186,8 @@ public record ConsoleConfig(
   private static ConsoleConfig create(
       Settings settings,
       List<String> advertisedHosts,
-      @Nullable ConsoleKafkaAccess kafka,
-      @Nullable ConsoleZooKeeperAccess zooKeeper,
+      @Nullable ConsoleKafkaConnectionConfig kafka,
+      @Nullable ConsoleZooKeeperConnectionConfig zooKeeper,
       List<Path> logDirs) {
     InetSocketAddress address = parseAddress(settings.getText(LISTENER));
     Set<String> hosts = new HashSet<>(List.of("localhost"));
@@ -203,7 +205,7 @@ public record ConsoleConfig(
             Set.copyOf(hosts),
             kafka,
             zooKeeper,
-            ConsoleHistoryConfig.of(settings, logDirs),
+            ConsoleMetricHistoryConfig.of(settings, logDirs),
             ConsoleAlertConfig.of(settings, kafka));
     if (config.isOpenToNetworkWithoutLogin() && !settings.getBoolean(ALLOW_ANONYMOUS)) {
       throw new ConfigException(

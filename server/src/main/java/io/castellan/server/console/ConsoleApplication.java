@@ -1,19 +1,19 @@
 package io.castellan.server.console;
 
-import io.castellan.server.console.access.AccessControlRoutes;
+import io.castellan.server.console.access.AccessControlConsoleRoutes;
 import io.castellan.server.console.alerts.AlertMonitor;
-import io.castellan.server.console.brokers.BrokerRoutes;
-import io.castellan.server.console.client.ClusterAccess;
-import io.castellan.server.console.groups.GroupRoutes;
-import io.castellan.server.console.history.ClusterHistory;
-import io.castellan.server.console.history.HistoryRoutes;
-import io.castellan.server.console.messages.MessageRoutes;
-import io.castellan.server.console.overview.OverviewRoutes;
-import io.castellan.server.console.topics.TopicRoutes;
+import io.castellan.server.console.brokers.BrokerConsoleRoutes;
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.groups.ConsumerGroupConsoleRoutes;
+import io.castellan.server.console.history.ClusterMetricHistory;
+import io.castellan.server.console.history.MetricHistoryConsoleRoutes;
+import io.castellan.server.console.messages.MessageConsoleRoutes;
+import io.castellan.server.console.overview.OverviewConsoleRoutes;
+import io.castellan.server.console.topics.TopicConsoleRoutes;
 import io.castellan.server.console.web.ConsoleAuthenticator;
-import io.castellan.server.console.web.ConsoleDispatcher;
-import io.castellan.server.console.web.RouteTable;
-import io.castellan.server.console.zookeeper.ZooKeeperRoutes;
+import io.castellan.server.console.web.ConsoleRequestDispatcher;
+import io.castellan.server.console.web.ConsoleRouteTable;
+import io.castellan.server.console.zookeeper.ZooKeeperConsoleRoutes;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import java.io.IOException;
@@ -27,15 +27,15 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 final class ConsoleApplication implements AutoCloseable {
-  private final ClusterAccess cluster;
+  private final ConsoleConnectionContext cluster;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
-  private final ClusterHistory history;
+  private final ClusterMetricHistory history;
   private final @Nullable AlertMonitor alerts;
-  private @Nullable ConsoleDispatcher dispatcher;
+  private @Nullable ConsoleRequestDispatcher dispatcher;
 
-  ConsoleApplication(ClusterAccess cluster) {
+  ConsoleApplication(ConsoleConnectionContext cluster) {
     this.cluster = cluster;
-    history = ClusterHistory.start(cluster);
+    history = ClusterMetricHistory.start(cluster);
     alerts =
         cluster.config().alerts().webhook() == null
             ? null
@@ -45,24 +45,24 @@ final class ConsoleApplication implements AutoCloseable {
   }
 
   /** Returns the dispatcher for the listener on the given port, creating it on first use. */
-  synchronized ConsoleDispatcher dispatcher(int port) {
+  synchronized ConsoleRequestDispatcher dispatcher(int port) {
     if (dispatcher == null) {
-      dispatcher = new ConsoleDispatcher(cluster.config(), port, routes(), authenticator());
+      dispatcher = new ConsoleRequestDispatcher(cluster.config(), port, routes(), authenticator());
       history.onConsoleOpened();
     }
     return dispatcher;
   }
 
-  private RouteTable routes() {
-    RouteTable routes = new RouteTable();
-    TopicRoutes.addTo(routes);
-    OverviewRoutes.addTo(routes, cluster, history, alerts);
-    MessageRoutes.addTo(routes, cluster);
-    GroupRoutes.addTo(routes, cluster);
-    BrokerRoutes.addTo(routes, cluster);
-    ZooKeeperRoutes.addTo(routes, cluster);
-    AccessControlRoutes.addTo(routes, cluster);
-    HistoryRoutes.addTo(routes, history);
+  private ConsoleRouteTable routes() {
+    ConsoleRouteTable routes = new ConsoleRouteTable();
+    TopicConsoleRoutes.addTo(routes);
+    OverviewConsoleRoutes.addTo(routes, cluster, history, alerts);
+    MessageConsoleRoutes.addTo(routes, cluster);
+    ConsumerGroupConsoleRoutes.addTo(routes, cluster);
+    BrokerConsoleRoutes.addTo(routes, cluster);
+    ZooKeeperConsoleRoutes.addTo(routes, cluster);
+    AccessControlConsoleRoutes.addTo(routes, cluster);
+    MetricHistoryConsoleRoutes.addTo(routes, history);
     return routes;
   }
 

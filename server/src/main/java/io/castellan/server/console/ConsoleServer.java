@@ -3,8 +3,8 @@ package io.castellan.server.console;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.client.ClusterAccess;
-import io.castellan.server.console.common.LocalServers;
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.common.InProcessServerStatus;
 import io.castellan.server.http.BufferedHttpBody;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.http.HttpRequestContext;
@@ -46,7 +46,7 @@ public final class ConsoleServer implements AutoCloseable {
   private static final int MAX_BODY_BYTES = 4 << 20;
 
   private final ConsoleConfig config;
-  private final LocalServers servers;
+  private final InProcessServerStatus servers;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
   private final NettyTransport transport;
@@ -60,12 +60,13 @@ public final class ConsoleServer implements AutoCloseable {
    */
   private final CompletableFuture<HttpListener> listener = new CompletableFuture<>();
 
-  private ConsoleServer(ConsoleConfig config, LocalServers servers) {
+  private ConsoleServer(ConsoleConfig config, InProcessServerStatus servers) {
     this.config = config;
     this.servers = servers;
     transport = resources.add(NettyTransport.open("console-io", 1));
     application =
-        resources.add(new ConsoleApplication(new ClusterAccess(config, servers, transport)));
+        resources.add(
+            new ConsoleApplication(new ConsoleConnectionContext(config, servers, transport)));
     workers =
         resources.add(
             new BoundedWorkerPool("console-worker", WORKER_THREADS, MAX_WAITING_REQUESTS));
@@ -78,7 +79,8 @@ public final class ConsoleServer implements AutoCloseable {
    * @throws ConfigException if the key store cannot be loaded
    * @throws IOException naming the address, if it cannot be bound
    */
-  public static ConsoleServer start(ConsoleConfig config, LocalServers servers) throws IOException {
+  public static ConsoleServer start(ConsoleConfig config, InProcessServerStatus servers)
+      throws IOException {
     ListenerTlsMode tls =
         config.tls() == null ? null : new ListenerTlsMode(TlsContext.open(config.tls()), false);
     ConsoleServer server = new ConsoleServer(config, servers);

@@ -2,7 +2,7 @@ package io.castellan.server.console;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.config.ConsoleZooKeeperAccess;
+import io.castellan.server.config.ConsoleZooKeeperConnectionConfig;
 import io.castellan.server.config.HostPort;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -45,7 +45,7 @@ public final class StandaloneConsoleOptions {
   public static ConsoleConfig parse(List<String> arguments) {
     Map<String, String> entries = new TreeMap<>(Map.of(ConsoleConfig.LISTENER, "127.0.0.1:8048"));
     List<HostPort> brokers = new ArrayList<>();
-    ConsoleZooKeeperAccess zooKeeper = null;
+    ConsoleZooKeeperConnectionConfig zooKeeper = null;
     for (Iterator<String> remaining = arguments.iterator(); remaining.hasNext(); ) {
       String[] option = remaining.next().split("=", 2);
       String name = option[0];
@@ -66,7 +66,7 @@ public final class StandaloneConsoleOptions {
             brokers.add(HostPort.parse(name, server.strip(), KAFKA_PORT));
           }
         }
-        case "--zookeeper" -> zooKeeper = ConsoleZooKeeperAccess.parse(value);
+        case "--zookeeper" -> zooKeeper = ConsoleZooKeeperConnectionConfig.parse(value);
         case "--listener" -> entries.put(ConsoleConfig.LISTENER, value);
         case "--command-config" -> entries.put(ConsoleConfig.PREFIX + "command.config", value);
         default -> addOverride(entries, value);

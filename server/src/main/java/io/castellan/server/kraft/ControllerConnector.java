@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sets up this node's connections to controller listeners: adds TLS and SASL, and sends the {@link
- * ControllerHello}. Thread-safe.
+ * ControllerHandshakeRequest}. Thread-safe.
  */
 final class ControllerConnector {
   private static final Logger log = LoggerFactory.getLogger(ControllerConnector.class);
@@ -87,8 +87,8 @@ final class ControllerConnector {
   }
 
   /**
-   * Sends the {@link ControllerHello}, and queues all other writes until the controller has
-   * accepted the connection. Owned by the connection's event loop.
+   * Sends the {@link ControllerHandshakeRequest}, and queues all other writes until the controller
+   * has accepted the connection. Owned by the connection's event loop.
    */
   private final class HelloSender extends ChannelDuplexHandler {
     private final KafkaFrameDecoder frames = new KafkaFrameDecoder(MAX_RESPONSE_BYTES);
@@ -116,8 +116,8 @@ final class ControllerConnector {
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-      String hello = new ControllerHello(service, identity.get()).text();
-      context.writeAndFlush(ControllerHello.frame(context.alloc(), hello));
+      String hello = new ControllerHandshakeRequest(service, identity.get()).text();
+      context.writeAndFlush(ControllerHandshakeRequest.frame(context.alloc(), hello));
       context.fireChannelActive();
     }
 
@@ -126,7 +126,7 @@ final class ControllerConnector {
       ByteBuf frame = (ByteBuf) message;
       String response = frame.toString(StandardCharsets.UTF_8);
       frame.release();
-      if (!response.equals(ControllerHello.ACCEPTED)) {
+      if (!response.equals(ControllerHandshakeRequest.ACCEPTED)) {
         onRejected(controller, response);
         context.close();
         return;

@@ -78,7 +78,8 @@ final class ControllerListener {
         });
   }
 
-  private @Nullable String rejection(@Nullable Principal principal, ControllerHello hello) {
+  private @Nullable String rejection(
+      @Nullable Principal principal, ControllerHandshakeRequest hello) {
     if (principal == null) {
       return "the node has not authenticated. Configure the controller listener's security protocol"
           + " and credentials in the same way on all nodes";
@@ -95,7 +96,7 @@ final class ControllerListener {
     return identity.get().conflictWith(hello.identity());
   }
 
-  /** Reads the {@link ControllerHello}. Owned by the connection's event loop. */
+  /** Reads the {@link ControllerHandshakeRequest}. Owned by the connection's event loop. */
   private final class HelloHandler extends SimpleChannelInboundHandler<ByteBuf> {
     private final AuthenticationOnlyHandler authentication;
     private @Nullable Future<?> timeout;
@@ -122,7 +123,7 @@ final class ControllerListener {
       if (rejected) {
         return;
       }
-      ControllerHello hello = ControllerHello.read(frame);
+      ControllerHandshakeRequest hello = ControllerHandshakeRequest.read(frame);
       if (hello == null) {
         closeForeign(context);
         return;
@@ -138,11 +139,11 @@ final class ControllerListener {
           rejection,
           context.channel().remoteAddress());
       context
-          .writeAndFlush(ControllerHello.frame(context.alloc(), rejection))
+          .writeAndFlush(ControllerHandshakeRequest.frame(context.alloc(), rejection))
           .addListener(ChannelFutureListener.CLOSE);
     }
 
-    private void accept(ChannelHandlerContext context, ControllerHello hello) {
+    private void accept(ChannelHandlerContext context, ControllerHandshakeRequest hello) {
       Channel channel = context.channel();
       long lifetimeMs = authentication.sessionLifetimeMs();
       if (lifetimeMs > 0) {
@@ -151,7 +152,8 @@ final class ControllerListener {
         Future<?> expiry = closeAfter(channel, lifetimeMs);
         channel.closeFuture().addListener(closed -> expiry.cancel(false));
       }
-      context.writeAndFlush(ControllerHello.frame(context.alloc(), ControllerHello.ACCEPTED));
+      context.writeAndFlush(
+          ControllerHandshakeRequest.frame(context.alloc(), ControllerHandshakeRequest.ACCEPTED));
       authentication.uninstall(context.pipeline());
       context.pipeline().addLast(services.get(hello.service()));
       // The service's handlers were added after the channel became active.

@@ -21,7 +21,7 @@ final class ControllerScramUsers {
   private volatile @Nullable Supplier<ImmutableDataTree> tree;
 
   ControllerScramUsers(KraftDirectories directories) {
-    this.initial = KraftStorage.readScramCredentials(directories);
+    this.initial = KraftStorageFileWriter.readScramCredentials(directories);
   }
 
   void setTreeSource(Supplier<ImmutableDataTree> source) {

@@ -7,14 +7,14 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
-import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
+import io.castellan.server.kafka.security.runtime.ControllerListenerSecurityBuilder;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
-import io.castellan.server.net.SharedPort;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.netty.channel.ChannelHandler;
@@ -40,7 +40,7 @@ public final class MetadataQuorum implements AutoCloseable {
   private final KraftConfig config;
   private final Codecs codecs = Codecs.interpreted();
   private final ControllerScramUsers scramUsers;
-  private final ControllerListenerSecurity security;
+  private final ControllerListenerSecurityBuilder security;
   private final ControllerConnector connector;
 
   /** The bound ports. Closed first, so that no request reaches a closed component. */
@@ -56,7 +56,8 @@ public final class MetadataQuorum implements AutoCloseable {
     this.identity = ClusterIdentity.of(config);
     this.scramUsers = new ControllerScramUsers(config.directories());
     this.security =
-        new ControllerListenerSecurity(config.node().listeners(), scramUsers::configOf, codecs);
+        new ControllerListenerSecurityBuilder(
+            config.node().listeners(), scramUsers::configOf, codecs);
     this.connector =
         new ControllerConnector(
             config.isOnlyController() ? ChannelSecurityInitializer.NONE : security.connecting(),
@@ -107,7 +108,7 @@ public final class MetadataQuorum implements AutoCloseable {
           config.node().nodeId(),
           config.voters(),
           zooKeeper.disk().dataDir());
-      KraftStorage.createEnsembleDir(config.directories());
+      KraftStorageFileWriter.createEnsembleDir(config.directories());
       server =
           resources.add(
               ZooKeeperServer.start(
@@ -118,24 +119,25 @@ public final class MetadataQuorum implements AutoCloseable {
         new QuorumDescriber(
             config,
             server,
-            transport.withSecurity(connector.connecting(ControllerHello.DESCRIBE_QUORUM)),
+            transport.withSecurity(
+                connector.connecting(ControllerHandshakeRequest.DESCRIBE_QUORUM)),
             codecs);
-    listener.serve(ControllerHello.DESCRIBE_QUORUM, describer.service());
+    listener.serve(ControllerHandshakeRequest.DESCRIBE_QUORUM, describer.service());
     sockets.forEach(ServerSocketListener::accept);
 
-    try (ClusterBootstrap bootstrap =
-        new ClusterBootstrap(config, zkServers(transport), connector.rejectedByMajority())) {
+    try (KraftClusterInitializer bootstrap =
+        new KraftClusterInitializer(config, zkServers(transport), connector.rejectedByMajority())) {
       identity = bootstrap.join(identity);
     }
-    KraftStorage.recordCluster(config, identity);
+    KraftStorageFileWriter.recordCluster(config, identity);
     log.info(
         "Joined the metadata quorum nodeId={} cluster={}",
         config.node().nodeId(),
         identity.clusterId());
   }
 
-  private SharedPort sharedPort(ControllerListener listener) {
-    return new SharedPort() {
+  private MultiplexedZooKeeperPort sharedPort(ControllerListener listener) {
+    return new MultiplexedZooKeeperPort() {
       @Override
       public void serve(Protocol protocol, ChannelHandler initializer) {
         listener.serve(protocol.name(), initializer);
@@ -158,7 +160,8 @@ public final class MetadataQuorum implements AutoCloseable {
       return ZkClientConnectionConfig.inProcess(server.localEventLoops(), server.localAddress());
     }
     return ZkClientConnectionConfig.tcp(
-        transport.withSecurity(connector.connecting(SharedPort.Protocol.CLIENT.name())),
+        transport.withSecurity(
+            connector.connecting(MultiplexedZooKeeperPort.Protocol.CLIENT.name())),
         config.controllers().stream()
             .map(address -> InetSocketAddress.createUnresolved(address.host(), address.port()))
             .toList());

@@ -14,7 +14,7 @@ import io.castellan.server.kafka.handler.metadata.MetadataQuorumSource;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
-import io.castellan.server.zk.LeaderStatus;
+import io.castellan.server.zk.ZkLeaderReplicationStatus;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.buffer.ByteBuf;
@@ -75,7 +75,8 @@ final class QuorumDescriber implements MetadataQuorumSource {
    * Creates the describer.
    *
    * @param localServer null on a broker-only node
-   * @param transport connects to the controllers' {@link ControllerHello#DESCRIBE_QUORUM} service
+   * @param transport connects to the controllers' {@link
+   *     ControllerHandshakeRequest#DESCRIBE_QUORUM} service
    */
   QuorumDescriber(
       KraftConfig config,
@@ -119,12 +120,12 @@ final class QuorumDescriber implements MetadataQuorumSource {
         : localServer.leaderStatus().thenApply(status -> status.map(this::toQuorumState));
   }
 
-  private QuorumState toQuorumState(LeaderStatus leader) {
+  private QuorumState toQuorumState(ZkLeaderReplicationStatus leader) {
     long nowMs = Clock.SYSTEM.wallClockMs();
     int leaderId = config.node().nodeId();
     Map<Integer, ReplicaState> known = new HashMap<>();
     known.put(leaderId, new ReplicaState(leaderId, Uuid.ZERO, leader.proposedZxid(), nowMs, nowMs));
-    for (LeaderStatus.Learner learner : leader.learners()) {
+    for (ZkLeaderReplicationStatus.Learner learner : leader.learners()) {
       int id = config.voterOf(learner.serverId()).id();
       long heardMs = nowMs - learner.silentMs();
       long caughtUpMs = learner.lastZxid() >= leader.committedZxid() ? heardMs : -1;

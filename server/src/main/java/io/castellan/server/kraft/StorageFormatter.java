@@ -55,7 +55,7 @@ final class StorageFormatter {
               + " feature level once the cluster runs.");
     }
     if (!scram.isEmpty() && node.isController() && unformatted.contains(node.metadataDir())) {
-      KraftStorage.writeScramCredentials(directories, scram);
+      KraftStorageFileWriter.writeScramCredentials(directories, scram);
     }
     KraftMetaProperties meta =
         KraftMetaProperties.NONE.ownedBy(node.nodeId(), clusterId, null, voters);
@@ -63,7 +63,7 @@ final class StorageFormatter {
       out.println(
           "Formatting %s directory %s with metadata.version %s."
               .formatted(kind(directory), directory, metadataVersion));
-      KraftStorage.writeMeta(directory, meta);
+      KraftStorageFileWriter.writeMeta(directory, meta);
     }
   }
 

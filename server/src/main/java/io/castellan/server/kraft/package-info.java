@@ -4,9 +4,9 @@
  *
  * <p>A voter has only one address, so ZooKeeper's client, quorum and election protocols all share
  * the controller listener. A connection first passes that listener's TLS and SASL, with the code
- * and the credentials of any Kafka listener. It then sends a {@code ControllerHello} that names its
- * protocol and its cluster, and reaches ZooKeeper only if that is accepted. ZooKeeper's own TLS and
- * SASL are not used, because they offer neither PLAIN nor SCRAM.
+ * and the credentials of any Kafka listener. It then sends a {@code ControllerHandshakeRequest}
+ * that names its protocol and its cluster, and reaches ZooKeeper only if that is accepted.
+ * ZooKeeper's own TLS and SASL are not used, because they offer neither PLAIN nor SCRAM.
  *
  * <p>Like {@code Node}, this package depends on both servers. Neither of them depends on it.
  */

@@ -3,7 +3,7 @@ package io.castellan.server.logging;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.LoggerContext;
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -12,7 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads and changes logger levels at runtime. Changes last until the next restart. With another
- * back end than Logback, or in {@link EmbeddedMode}, there are no loggers to manage. Thread-safe.
+ * back end than Logback, or in {@link EmbeddedServerFlag}, there are no loggers to manage.
+ * Thread-safe.
  */
 public final class LoggerLevelManager {
   /** The name of the root logger. */
@@ -42,7 +43,7 @@ public final class LoggerLevelManager {
   }
 
   private static boolean managesLoggers() {
-    return !EmbeddedMode.isEnabled()
+    return !EmbeddedServerFlag.isEnabled()
         && LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.");
   }
 

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
  * update costs a few atomic operations, whereas {@link SummaryMetric} uses plain stores. The
  * histogram buckets are allocated on first use.
  */
-public final class ConcurrentSummaryMetric implements Distribution {
+public final class ConcurrentSummaryMetric implements ReadableHistogram {
   private final LongAdder sum = new LongAdder();
   private final LongAccumulator min = new LongAccumulator(Math::min, Long.MAX_VALUE);
   private final LongAccumulator max = new LongAccumulator(Math::max, 0);
   private final AtomicReference<@Nullable AtomicLongArray> buckets = new AtomicReference<>();
-  private final SlidingWindow window = new SlidingWindow();
+  private final SlidingWindowHistogram window = new SlidingWindowHistogram();
 
   /** Records a value. */
   public void add(long value) {

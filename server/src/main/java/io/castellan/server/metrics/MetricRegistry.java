@@ -52,14 +52,14 @@ public final class MetricRegistry {
    * @param entities lists the current entities, whose number must be bounded; must not block
    */
   public synchronized <E> MetricSet<E> forEach(
-      Supplier<? extends Collection<E>> entities, Function<E, Labels> labels) {
+      Supplier<? extends Collection<E>> entities, Function<E, MetricLabels> labels) {
     MetricSet<E> set = new MetricSet<>(this, entities, labels);
     sets.add(set);
     return set;
   }
 
   /** Starts a set of metrics of one entity. Attributes of the same MBean must share a set. */
-  public <E> MetricSet<E> forOne(E entity, Labels labels) {
+  public <E> MetricSet<E> forOne(E entity, MetricLabels labels) {
     List<E> one = List.of(entity);
     return forEach(() -> one, unused -> labels);
   }
@@ -138,17 +138,17 @@ public final class MetricRegistry {
   }
 
   /** Declares a histogram of durations that are recorded in microseconds. */
-  public void histogram(MetricDescriptor descriptor, Distribution micros) {
+  public void histogram(MetricDescriptor descriptor, ReadableHistogram micros) {
     add(descriptor, MetricType.HISTOGRAM, "", () -> micros);
   }
 
   /** Declares a {@link #histogram} for which JMX also reports the rate of events. */
-  public void timer(MetricDescriptor descriptor, Distribution micros) {
+  public void timer(MetricDescriptor descriptor, ReadableHistogram micros) {
     add(descriptor, MetricType.TIMER, "calls", () -> micros);
   }
 
   /** Declares the share of time that threads have spent in some state since they started. */
-  public void timeShare(MetricDescriptor descriptor, Supplier<TimeShare> share) {
+  public void timeShare(MetricDescriptor descriptor, Supplier<ThreadTimeRatio> share) {
     add(descriptor, MetricType.TIME_SHARE, "percent", share);
   }
 
@@ -245,13 +245,13 @@ public final class MetricRegistry {
   }
 
   private void add(MetricDescriptor descriptor, MetricType type, String unit, Supplier<?> source) {
-    forEach(() -> ONE_SERIES, unused -> Labels.NONE)
+    forEach(() -> ONE_SERIES, unused -> MetricLabels.NONE)
         .add(descriptor, type, unit, unused -> source.get());
   }
 
   private <V> MetricSet<Map.Entry<String, V>> forEachKey(Supplier<Map<String, V>> values) {
     return forEach(
-        () -> values.get().entrySet(), entry -> Labels.NONE.with(KEY_LABEL, entry.getKey()));
+        () -> values.get().entrySet(), entry -> MetricLabels.NONE.with(KEY_LABEL, entry.getKey()));
   }
 
   /** Apache ZooKeeper's Prometheus provider uses a metric's name as its help text. */

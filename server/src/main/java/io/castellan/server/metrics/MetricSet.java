@@ -23,27 +23,27 @@ public final class MetricSet<E> {
    * One metric of a set.
    *
    * @param unit what a counter counts, which JMX reports as {@code EventType}
-   * @param source returns an entity's {@link Number}, {@link String}, {@link TimeShare} or {@link
-   *     Distribution}, or a {@link Supplier} of a number that is slow to compute
+   * @param source returns an entity's {@link Number}, {@link String}, {@link ThreadTimeRatio} or
+   *     {@link Distribution}, or a {@link Supplier} of a number that is slow to compute
    */
   public record Metric<E>(
       MetricDescriptor descriptor, MetricType type, String unit, Function<E, ?> source) {
     /** Returns the current value for an entity. A distribution is returned as its snapshot. */
     public Object read(E entity) {
       Object value = source.apply(entity);
-      return value instanceof Distribution distribution ? distribution.read() : value;
+      return value instanceof ReadableHistogram distribution ? distribution.read() : value;
     }
   }
 
   private final MetricRegistry registry;
   private final Supplier<? extends Collection<E>> entities;
-  private final Function<E, Labels> labels;
+  private final Function<E, MetricLabels> labels;
   private final List<Metric<E>> metrics = new CopyOnWriteArrayList<>();
 
   MetricSet(
       MetricRegistry registry,
       Supplier<? extends Collection<E>> entities,
-      Function<E, Labels> labels) {
+      Function<E, MetricLabels> labels) {
     this.registry = registry;
     this.entities = entities;
     this.labels = labels;
@@ -64,7 +64,7 @@ public final class MetricSet<E> {
   }
 
   /** Declares a histogram of durations that are recorded in microseconds. */
-  public void histogram(MetricDescriptor descriptor, Function<E, Distribution> micros) {
+  public void histogram(MetricDescriptor descriptor, Function<E, ReadableHistogram> micros) {
     add(descriptor, MetricType.HISTOGRAM, "", micros);
   }
 
@@ -81,8 +81,8 @@ public final class MetricSet<E> {
    * Returns the objects that are currently measured, such as partitions, keyed by their labels. If
    * several have equal labels, only the first is returned.
    */
-  public Map<Labels, E> entities() {
-    Map<Labels, E> byLabels = new LinkedHashMap<>();
+  public Map<MetricLabels, E> entities() {
+    Map<MetricLabels, E> byLabels = new LinkedHashMap<>();
     for (E entity : entities.get()) {
       byLabels.putIfAbsent(labels.apply(entity), entity);
     }
@@ -90,7 +90,7 @@ public final class MetricSet<E> {
   }
 
   void readInto(List<MetricsSnapshot.Family> families) {
-    Map<Labels, E> current = entities();
+    Map<MetricLabels, E> current = entities();
     for (Metric<E> metric : metrics) {
       List<MetricsSnapshot.Sample> samples = new ArrayList<>(current.size());
       current.forEach(
@@ -102,7 +102,7 @@ public final class MetricSet<E> {
   void advanceWindows() {
     for (Metric<E> metric : metrics) {
       if (metric.type.isDistribution()) {
-        entities.get().forEach(e -> ((Distribution) metric.source.apply(e)).advanceWindow());
+        entities.get().forEach(e -> ((ReadableHistogram) metric.source.apply(e)).advanceWindow());
       }
     }
   }

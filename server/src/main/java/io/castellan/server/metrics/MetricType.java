@@ -8,7 +8,7 @@ public enum MetricType {
   /** A total that only grows. JMX also reports its rates. */
   COUNTER,
 
-  /** A {@link TimeShare}: the part of the time that threads spend in some state. */
+  /** A {@link ThreadTimeRatio}: the part of the time that threads spend in some state. */
   TIME_SHARE,
 
   /** A distribution of durations, recorded in microseconds and exported in milliseconds. */

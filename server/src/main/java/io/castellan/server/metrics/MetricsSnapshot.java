@@ -23,8 +23,8 @@ public record MetricsSnapshot(List<Family> families) {
    *
    * @param reading the value, or a {@link Supplier} of it if it is slow to compute
    */
-  public record Sample(Labels labels, Object reading) {
-    /** Returns a number, a string, a {@link TimeShare} or a {@link SummaryMetricSnapshot}. */
+  public record Sample(MetricLabels labels, Object reading) {
+    /** Returns a number, a string, a {@link ThreadTimeRatio} or a {@link SummaryMetricSnapshot}. */
     public Object value() {
       return reading instanceof Supplier<?> slow ? slow.get() : reading;
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>One array holds the count, sum, minimum and maximum, followed by the buckets. A reader may see
  * one of them updated slightly before the others.
  */
-public final class SummaryMetric implements Distribution {
+public final class SummaryMetric implements ReadableHistogram {
   /** Selects which statistics a summary metric exports. */
   public enum Detail {
     /**
@@ -35,7 +35,7 @@ public final class SummaryMetric implements Distribution {
   private volatile AtomicLongArray cells =
       new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
   private volatile boolean resetting;
-  private volatile SlidingWindow window = new SlidingWindow();
+  private volatile SlidingWindowHistogram window = new SlidingWindowHistogram();
 
   SummaryMetric() {}
 
@@ -64,7 +64,7 @@ public final class SummaryMetric implements Distribution {
   public void add(long value, long times) {
     if (resetting) {
       cells = new AtomicLongArray(FIRST_BUCKET + HistogramBuckets.EXACT);
-      window = new SlidingWindow();
+      window = new SlidingWindowHistogram();
       resetting = false;
     }
     AtomicLongArray currentCells = cells;
@@ -116,7 +116,7 @@ public final class SummaryMetric implements Distribution {
   public void advanceWindow() {
     // A reset replaces the cells before the window, so reading the window first never pairs a new
     // window with old counts.
-    SlidingWindow currentWindow = window;
+    SlidingWindowHistogram currentWindow = window;
     currentWindow.advance(buckets(cells));
   }
 

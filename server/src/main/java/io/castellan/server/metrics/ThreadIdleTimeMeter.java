@@ -13,8 +13,8 @@ public final class ThreadIdleTimeMeter {
   private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
   private final List<Long> threadIds;
   private final long startNanos;
-  private TimeShare periodStart = new TimeShare(0, 0);
-  private TimeShare nextPeriodStart = periodStart;
+  private ThreadTimeRatio periodStart = new ThreadTimeRatio(0, 0);
+  private ThreadTimeRatio nextPeriodStart = periodStart;
 
   /**
    * Creates a meter.
@@ -28,24 +28,25 @@ public final class ThreadIdleTimeMeter {
   }
 
   /** Returns the average time that each thread has not been using the CPU since it started. */
-  public TimeShare sinceStart() {
+  public ThreadTimeRatio sinceStart() {
     long cpuNanos = 0;
     for (long id : threadIds) {
       // getThreadCpuTime returns -1 for a terminated thread.
       cpuNanos += Math.max(0, threads.getThreadCpuTime(id));
     }
     long elapsed = System.nanoTime() - startNanos;
-    return new TimeShare(Math.max(0, elapsed - cpuNanos / Math.max(1, threadIds.size())), elapsed);
+    return new ThreadTimeRatio(
+        Math.max(0, elapsed - cpuNanos / Math.max(1, threadIds.size())), elapsed);
   }
 
   /** Returns the idle share, from 0 to 1, of the time since an earlier call of this method. */
   public synchronized double recentRatio() {
-    TimeShare now = sinceStart();
+    ThreadTimeRatio now = sinceStart();
     if (now.elapsedNanos() - nextPeriodStart.elapsedNanos() >= MIN_PERIOD_NANOS) {
       periodStart = nextPeriodStart;
       nextPeriodStart = now;
     }
-    return new TimeShare(
+    return new ThreadTimeRatio(
             now.nanos() - periodStart.nanos(), now.elapsedNanos() - periodStart.elapsedNanos())
         .ratio();
   }

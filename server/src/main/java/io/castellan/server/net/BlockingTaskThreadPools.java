@@ -1,6 +1,6 @@
 package io.castellan.server.net;
 
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -58,7 +58,7 @@ public final class BlockingTaskThreadPools {
         new ThreadPoolExecutor(
             threads,
             threads,
-            EmbeddedMode.isEnabled() ? EMBEDDED_IDLE_MS : IDLE_MS,
+            EmbeddedServerFlag.isEnabled() ? EMBEDDED_IDLE_MS : IDLE_MS,
             TimeUnit.MILLISECONDS,
             new LinkedBlockingQueue<>(),
             new DefaultThreadFactory(name, true));

@@ -1,6 +1,6 @@
 package io.castellan.server.net;
 
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import io.netty.channel.Channel;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoEventLoop;
@@ -70,11 +70,12 @@ public record NettyTransport(
   }
 
   /**
-   * Returns false if NIO is forced. {@link EmbeddedMode} forces it, because choosing where Netty
-   * extracts its native library takes a system property.
+   * Returns false if NIO is forced. {@link EmbeddedServerFlag} forces it, because choosing where
+   * Netty extracts its native library takes a system property.
    */
   public static boolean mayUseEpoll() {
-    return !EmbeddedMode.isEnabled() && !"nio".equals(System.getProperty("castellan.transport"));
+    return !EmbeddedServerFlag.isEnabled()
+        && !"nio".equals(System.getProperty("castellan.transport"));
   }
 
   /** Returns a transport with the same event loops and the given connection security. */

@@ -68,7 +68,8 @@ public final class RebindableQuorumListener implements AutoCloseable {
   }
 
   /** Accepts this listener's connections from a shared port. */
-  public void acceptFrom(SharedPort port, SharedPort.Protocol protocol) {
+  public void acceptFrom(
+      MultiplexedZooKeeperPort port, MultiplexedZooKeeperPort.Protocol protocol) {
     port.serve(protocol, initializer);
   }
 

@@ -1,7 +1,7 @@
 package io.castellan.server.storage;
 
 import com.github.luben.zstd.util.Native;
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -76,7 +76,7 @@ public final class BundledNativeLibraryLoader {
   }
 
   private static void loadSnappy(Path directory) {
-    if (EmbeddedMode.isEnabled()) {
+    if (EmbeddedServerFlag.isEnabled()) {
       // The application's own copy of snappy-java would read the property too. Let the library use
       // its default directory, and have it delete the extracted file.
       Snappy.maxCompressedLength(0);

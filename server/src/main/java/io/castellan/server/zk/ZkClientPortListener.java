@@ -3,10 +3,10 @@ package io.castellan.server.zk;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.net.InProcessListener;
 import io.castellan.server.net.InboundBackpressureHandler;
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.RequestBoundaryFinder;
 import io.castellan.server.net.ServerSocketListener;
-import io.castellan.server.net.SharedPort;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.zk.protocol.net.ZkFrameDecoder;
 import io.netty.channel.Channel;
@@ -85,10 +85,11 @@ final class ZkClientPortListener implements AutoCloseable {
   }
 
   /** Accepts clients from a shared port and from this process, and binds no TCP port. */
-  static ZkClientPortListener acceptFrom(SharedPort port, int maxFrameBytes) throws IOException {
+  static ZkClientPortListener acceptFrom(MultiplexedZooKeeperPort port, int maxFrameBytes)
+      throws IOException {
     ZkClientPortListener listener = new ZkClientPortListener(maxFrameBytes);
     listener.local = InProcessListener.bind("zookeeper", listener.channelInitializer(null));
-    port.serve(SharedPort.Protocol.CLIENT, listener.channelInitializer(null));
+    port.serve(MultiplexedZooKeeperPort.Protocol.CLIENT, listener.channelInitializer(null));
     return listener;
   }
 

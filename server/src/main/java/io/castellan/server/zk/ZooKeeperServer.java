@@ -11,9 +11,9 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.metrics.MetricsSource;
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
-import io.castellan.server.net.SharedPort;
 import io.castellan.server.net.YieldingEventLoopExecutor;
 import io.castellan.server.zk.admin.AdminServerAndMonitoringLauncher;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
@@ -95,7 +95,7 @@ public final class ZooKeeperServer implements AutoCloseable {
 
   private final ZooCfg config;
   private final NettyTransport transport;
-  private final @Nullable SharedPort sharedPort;
+  private final @Nullable MultiplexedZooKeeperPort sharedPort;
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
   private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
@@ -148,7 +148,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private ZooKeeperServer(
       ZooCfg config,
       NettyTransport transport,
-      @Nullable SharedPort sharedPort,
+      @Nullable MultiplexedZooKeeperPort sharedPort,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure) {
     this.sharedPort = sharedPort;
@@ -183,7 +183,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   public static ZooKeeperServer start(
       ZooCfg config,
       NettyTransport transport,
-      @Nullable SharedPort sharedPort,
+      @Nullable MultiplexedZooKeeperPort sharedPort,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
@@ -391,9 +391,10 @@ public final class ZooKeeperServer implements AutoCloseable {
                       ensembleConfig.membership()));
       electionTransport = quorumTransport;
     } else {
-      quorumTransport = transport.withSecurity(sharedPort.connecting(SharedPort.Protocol.QUORUM));
+      quorumTransport =
+          transport.withSecurity(sharedPort.connecting(MultiplexedZooKeeperPort.Protocol.QUORUM));
       electionTransport =
-          transport.withSecurity(sharedPort.connecting(SharedPort.Protocol.ELECTION));
+          transport.withSecurity(sharedPort.connecting(MultiplexedZooKeeperPort.Protocol.ELECTION));
     }
     ZkWritePipeline ensemble = pipeline.ensemble();
     return resources.add(
@@ -629,9 +630,10 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /** Returns the state of replication, or nothing if this server is not an active leader. */
-  public CompletableFuture<Optional<LeaderStatus>> leaderStatus() {
+  public CompletableFuture<Optional<ZkLeaderReplicationStatus>> leaderStatus() {
     ZkWritePipeline ensemble = startedPipeline();
-    return CompletableFuture.supplyAsync(() -> LeaderStatus.of(ensemble), ensemble.lane());
+    return CompletableFuture.supplyAsync(
+        () -> ZkLeaderReplicationStatus.of(ensemble), ensemble.lane());
   }
 
   /** Returns the AdminServer's address, or null if it is disabled. */

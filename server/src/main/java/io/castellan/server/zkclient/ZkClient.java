@@ -1,6 +1,6 @@
 package io.castellan.server.zkclient;
 
-import io.castellan.server.metrics.Distribution;
+import io.castellan.server.metrics.ReadableHistogram;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
@@ -64,7 +64,7 @@ public final class ZkClient implements AutoCloseable {
   }
 
   /** Returns the times from submitting an operation until the server's response. */
-  public Distribution latencyMicros() {
+  public ReadableHistogram latencyMicros() {
     return session.latencyMicros();
   }
 

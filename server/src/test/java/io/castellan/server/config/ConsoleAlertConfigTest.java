@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.ClusterProblemKind;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,10 +35,10 @@ class ConsoleAlertConfigTest {
 
   @ParameterizedTest
   @EnumSource
-  void selectingOneProblemKindEnablesAlertsOnlyForThatKind(ProblemKind kind) {
+  void selectingOneProblemKindEnablesAlertsOnlyForThatKind(ClusterProblemKind kind) {
     ConsoleAlertConfig config = alerts("problems", kind.configName());
 
-    for (ProblemKind other : ProblemKind.values()) {
+    for (ClusterProblemKind other : ClusterProblemKind.values()) {
       assertEquals(other == kind, config.fires(other.configName()));
     }
   }

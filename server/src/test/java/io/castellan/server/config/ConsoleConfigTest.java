@@ -81,7 +81,7 @@ class ConsoleConfigTest {
     broker.put("listeners", "PLAINTEXT://localhost:9092,SASL_PLAINTEXT://localhost:9093");
     broker.put("sasl.enabled.mechanisms", "GSSAPI,PLAIN,SCRAM-SHA-512");
 
-    ConsoleKafkaAccess kafka = Objects.requireNonNull(load().kafka());
+    ConsoleKafkaConnectionConfig kafka = Objects.requireNonNull(load().kafka());
 
     assertEquals("SASL_PLAINTEXT", kafka.listenerName());
     assertEquals(List.of("SCRAM-SHA-512", "PLAIN"), kafka.loginMechanisms());
@@ -116,9 +116,11 @@ class ConsoleConfigTest {
 
     Files.writeString(
         file,
-        "security.protocol=SASL_PLAINTEXT\n"
-            + "sasl.mechanism=PLAIN\n"
-            + "sasl.jaas.config=M required username=a password=b;");
+        """
+        security.protocol=SASL_PLAINTEXT
+        sasl.mechanism=PLAIN
+        sasl.jaas.config=M required username=a password=b;
+        """);
     assertTrue(ConsoleConfig.standalone(entries, servers, null).requiresLogin());
 
     Files.writeString(file, "security.protocol=SSL\nssl.keystore.location=client.p12");

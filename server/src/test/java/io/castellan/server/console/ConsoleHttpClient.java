@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.castellan.server.console.common.Urls;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.CookieManager;
@@ -117,7 +117,7 @@ public final class ConsoleHttpClient {
     Matcher token = CSRF_FIELD.matcher(get(page).expect(200).body());
     assertTrue(token.find(), page + " has no form");
     StringJoiner form = new StringJoiner("&").add("_csrf=" + token.group(1));
-    fields.forEach((name, value) -> form.add(name + "=" + Urls.encode(value)));
+    fields.forEach((name, value) -> form.add(name + "=" + ConsoleUrlBuilder.encode(value)));
     return send("POST", action, "application/x-www-form-urlencoded", form.toString());
   }
 

@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.ZooCfg;
-import io.castellan.server.console.common.LocalServers;
+import io.castellan.server.console.common.InProcessServerStatus;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -26,7 +26,7 @@ class ConsoleListenerTest {
 
   @Test
   void oneListenerServesPagesApiMetricsAndHealth() throws Exception {
-    try (NodeWithConsole node = NodeWithConsole.open(directory, Map.of())) {
+    try (WebConsoleTestNode node = WebConsoleTestNode.open(directory, Map.of())) {
       ConsoleHttpClient console = node.client();
 
       console.get("/health/live").expect(200);
@@ -50,8 +50,8 @@ class ConsoleListenerTest {
 
   @Test
   void readOnlyConsoleOffersAndAcceptsNoChange() throws Exception {
-    try (NodeWithConsole node =
-        NodeWithConsole.open(directory, Map.of("castellan.console.read.only", "true"))) {
+    try (WebConsoleTestNode node =
+        WebConsoleTestNode.open(directory, Map.of("castellan.console.read.only", "true"))) {
       node.client().api("POST", "/topics", Map.of("name", "a")).expect(403).expectText("read-only");
 
       assertEquals(0, node.client().api("/topics").at("/topics/total").asInt());
@@ -93,7 +93,7 @@ class ConsoleListenerTest {
         ConsoleServer.start(
             StandaloneConsoleOptions.parse(
                 List.of("--bootstrap-server", broker, "--listener=127.0.0.1:0")),
-            LocalServers.NONE)) {
+            InProcessServerStatus.NONE)) {
       String page =
           new ConsoleHttpClient(server.address().getPort()).get("/topics").expect(503).body();
 

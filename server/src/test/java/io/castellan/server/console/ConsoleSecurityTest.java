@@ -34,12 +34,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the console's login and its request checks on a broker with SASL and ACLs. */
 @Timeout(120)
 class ConsoleSecurityTest {
-  private static NodeWithConsole node;
+  private static WebConsoleTestNode node;
 
   @BeforeAll
   static void startSecuredNode(@TempDir Path directory) throws Exception {
     node =
-        NodeWithConsole.secured(
+        WebConsoleTestNode.secured(
             directory, Map.of("castellan.console.allowed.hosts", "kafka.example"));
     try (Admin admin = node.admin()) {
       admin

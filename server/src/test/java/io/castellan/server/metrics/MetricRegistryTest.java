@@ -61,20 +61,20 @@ class MetricRegistryTest {
     registry.histogram(MetricDescriptor.of("concurrent", "help"), concurrent);
     single.add(1000);
     concurrent.add(1000);
-    advanceWindows(SlidingWindow.STEPS - 1);
+    advanceWindows(SlidingWindowHistogram.STEPS - 1);
     single.add(3);
     concurrent.add(3);
     assertEquals(1000, single.read().percentile(0.99));
     assertEquals(1000, concurrent.read().percentile(0.99));
 
     advanceWindows(1);
-    for (Distribution distribution : List.of(single, concurrent)) {
+    for (ReadableHistogram distribution : List.of(single, concurrent)) {
       assertEquals(3, distribution.read().percentile(0.99));
       assertEquals(2, distribution.read().count());
       assertEquals(1000, distribution.read().max());
     }
 
-    advanceWindows(SlidingWindow.STEPS);
+    advanceWindows(SlidingWindowHistogram.STEPS);
     String text = PrometheusExposition.format(registry.read(), false);
     assertTrue(text.contains("single{quantile=\"0.99\",} NaN\nsingle_count 2.0"), text);
     assertEquals(0, concurrent.read().percentile(0.99));
@@ -84,7 +84,7 @@ class MetricRegistryTest {
   void valuesRecordedAfterResetAreRecent() {
     SummaryMetric summary = registry.summary("latency", SummaryMetric.Detail.ADVANCED);
     summary.add(5);
-    advanceWindows(SlidingWindow.STEPS);
+    advanceWindows(SlidingWindowHistogram.STEPS);
     registry.reset();
     summary.add(5);
     assertEquals(5, summary.read().percentile(0.5));

@@ -1,7 +1,7 @@
 package io.castellan.server.scripts;
 
-import static io.castellan.server.scripts.MockRelease.isRunning;
-import static io.castellan.server.scripts.MockRelease.write;
+import static io.castellan.server.scripts.MockReleaseDirectory.isRunning;
+import static io.castellan.server.scripts.MockReleaseDirectory.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -22,13 +22,13 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 class DaemonCommandsTest {
   @TempDir Path dir;
-  private MockRelease release;
+  private MockReleaseDirectory release;
   private String first;
   private String second;
 
   @BeforeEach
   void install() throws IOException {
-    release = new MockRelease(dir.resolve("one"));
+    release = new MockReleaseDirectory(dir.resolve("one"));
     first = write(dir.resolve("first.cfg"), "dataDir=" + dir + "/first\n").toString();
     second = write(dir.resolve("second.cfg"), "dataDir=" + dir + "/second\n").toString();
   }
@@ -129,7 +129,7 @@ class DaemonCommandsTest {
 
   @Test
   void ignoresDaemonOfAnotherInstallationEvenIfItsPidFileWasCopied() throws Exception {
-    try (MockRelease other = new MockRelease(dir.resolve("two"))) {
+    try (MockReleaseDirectory other = new MockReleaseDirectory(dir.resolve("two"))) {
       long pid = other.startDaemon("castellan", "start");
       write(release.home.resolve("data/castellan.pid"), pid + "\n");
 

@@ -1,6 +1,6 @@
 package io.castellan.server.scripts;
 
-import static io.castellan.server.scripts.MockRelease.write;
+import static io.castellan.server.scripts.MockReleaseDirectory.write;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -23,12 +23,12 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledOnOs(OS.LINUX)
 class ReleaseLayoutScriptsTest {
   @TempDir Path dir;
-  private MockRelease release;
+  private MockReleaseDirectory release;
 
   @BeforeEach
   void install() throws IOException {
     dir = dir.toRealPath();
-    release = new MockRelease(dir);
+    release = new MockReleaseDirectory(dir);
   }
 
   @AfterEach

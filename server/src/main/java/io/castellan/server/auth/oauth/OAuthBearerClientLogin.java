@@ -99,13 +99,13 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
     public byte[] evaluateChallenge(byte[] challenge) {
       if (!tokenSent) {
         tokenSent = true;
-        return ClientInitialResponse.encode(token.value(), extensions);
+        return OAuthBearerInitialClientMessage.encode(token.value(), extensions);
       }
       // Any other challenge is an error. The broker fails the exchange once it is acknowledged.
       complete = challenge.length == 0;
       return complete
           ? new byte[0]
-          : ClientInitialResponse.SEPARATOR.getBytes(StandardCharsets.UTF_8);
+          : OAuthBearerInitialClientMessage.SEPARATOR.getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

@@ -44,7 +44,7 @@ public final class SignedOAuthBearerMechanism implements SaslServerMechanism {
    */
   @Override
   public @Nullable CompletionStage<?> prepare(byte[] message) {
-    ClientInitialResponse response = ClientInitialResponse.parse(message);
+    OAuthBearerInitialClientMessage response = OAuthBearerInitialClientMessage.parse(message);
     try {
       String keyId =
           response == null ? "" : UnverifiedJwt.parse(response.token()).headerText("kid");

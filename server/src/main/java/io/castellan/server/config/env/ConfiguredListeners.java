@@ -14,7 +14,7 @@ import java.util.Map;
  * @param endpoints the entries of the listeners key
  */
 record ConfiguredListeners(Map<String, String> protocols, List<String> endpoints) {
-  static ConfiguredListeners of(SourcedProperties config) {
+  static ConfiguredListeners of(OriginTrackedProperties config) {
     String key = config.has("listeners") ? "listeners" : "advertised.listeners";
     List<String> endpoints =
         EnvironmentVariables.split(config.get(key).toUpperCase(Locale.ROOT), ",");

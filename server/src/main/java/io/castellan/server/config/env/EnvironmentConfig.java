@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * @param warnings log lines about the variables
  */
 public record EnvironmentConfig(
-    @Nullable SourcedProperties zooKeeper,
+    @Nullable OriginTrackedProperties zooKeeper,
     long myId,
-    @Nullable SourcedProperties broker,
-    ProcessSetup setup,
+    @Nullable OriginTrackedProperties broker,
+    EnvVarStartupActions setup,
     @Nullable String logLevel,
     List<String> warnings) {
 
@@ -61,10 +61,10 @@ public record EnvironmentConfig(
             dataDir.isBlank() ? null : dataDir,
             systemProperties.getOrDefault(DEFAULT_DATA_DIR_PROPERTY, "data"));
     String hostName = environment.getOrDefault("HOSTNAME", "localhost");
-    ProcessSetup setup = new ProcessSetup(systemProperties);
+    EnvVarStartupActions setup = new EnvVarStartupActions(systemProperties);
     String logLevel = logLevel(variables);
-    BrokerVariables broker = new BrokerVariables(variables, volumes, overrides);
-    ZooKeeperVariables zooKeeper = new ZooKeeperVariables(variables, volumes, setup);
+    BrokerEnvVarTranslator broker = new BrokerEnvVarTranslator(variables, volumes, overrides);
+    ZooKeeperEnvVarTranslator zooKeeper = new ZooKeeperEnvVarTranslator(variables, volumes, setup);
 
     // Compose files often set Bitnami's ALLOW_* variables on both the Kafka and the ZooKeeper
     // container. They decide which server runs only if no other variable does.
@@ -126,17 +126,17 @@ public record EnvironmentConfig(
    * file in the log directory keeps the chroot in use if variables are added later.
    */
   private static void connectInProcess(
-      BrokerVariables broker,
-      ZooKeeperVariables zooKeeper,
+      BrokerEnvVarTranslator broker,
+      ZooKeeperEnvVarTranslator zooKeeper,
       boolean noVariables,
-      ProcessSetup setup) {
+      EnvVarStartupActions setup) {
     Path marker = broker.logDir().resolve(CHROOT_MARKER);
     boolean chroot = Files.exists(marker);
     if (!chroot && noVariables && !ContainerVolumes.holdsKafkaData(broker.logDir())) {
       chroot = true;
       setup.addFile(marker, CHROOT + "\n");
     }
-    SourcedProperties config = broker.config();
+    OriginTrackedProperties config = broker.config();
     config.setDefault("zookeeper.connect", zooKeeper.connectString() + (chroot ? CHROOT : ""));
     if (zooKeeper.size() == 1) {
       config.setDefault("group.initial.rebalance.delay.ms", "0");

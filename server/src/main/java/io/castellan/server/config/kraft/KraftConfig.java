@@ -60,7 +60,7 @@ public record KraftConfig(
     KraftProperties node = KraftProperties.of(settings);
     KraftDirectories directories = KraftDirectories.inspect(node);
     List<QuorumVoter> voters = voters(node, directories);
-    KraftTranslator translator = new KraftTranslator(settings, node, voters);
+    KraftConfigTranslator translator = new KraftConfigTranslator(settings, node, voters);
     BrokerConfig broker = translator.broker();
     KraftConfig config =
         new KraftConfig(
@@ -145,7 +145,7 @@ public record KraftConfig(
 
   private static @Nullable String clusterId(
       Settings settings, Map<String, String> environment, KraftDirectories directories) {
-    String source = KraftTranslator.CLUSTER_ID;
+    String source = KraftConfigTranslator.CLUSTER_ID;
     String configured = settings.originals().getOrDefault(source, "").trim();
     if (configured.isEmpty()) {
       source = CLUSTER_ID_VARIABLE;
@@ -197,11 +197,11 @@ public record KraftConfig(
 
   /** Returns the addresses of the controllers. */
   public List<HostPort> controllers() {
-    return KraftTranslator.controllers(node, voters);
+    return KraftConfigTranslator.controllers(node, voters);
   }
 
   /** Returns the voter that has the given server id in the embedded ensemble. */
   public QuorumVoter voterOf(long serverId) {
-    return voters.get((int) serverId - KraftTranslator.FIRST_SERVER_ID);
+    return voters.get((int) serverId - KraftConfigTranslator.FIRST_SERVER_ID);
   }
 }

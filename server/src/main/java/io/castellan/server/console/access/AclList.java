@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param warnings what could not be shown, and why
  */
 public record AclList(
-    @Description("False if the cluster has no authorizer, and so allows every request")
+    @OpenApiDescription("False if the cluster has no authorizer, and so allows every request")
         boolean authorizerEnabled,
     ListPage<AclBinding> acls,
     List<String> warnings) {
@@ -42,10 +42,12 @@ public record AclList(
 
   /** Which ACLs to list. */
   public record AclSearch(
-      @Description("Text that the principal, resource name or host must contain, ignoring case")
+      @OpenApiDescription(
+              "Text that the principal, resource name or host must contain, ignoring case")
           @Nullable String search,
       AclBinding.@Nullable ResourceType resourceType,
-      @Description("A resource name; lists the literal, prefixed and wildcard ACLs that cover it")
+      @OpenApiDescription(
+              "A resource name; lists the literal, prefixed and wildcard ACLs that cover it")
           @Nullable String appliesTo,
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
@@ -64,7 +66,7 @@ public record AclList(
                 AclBinding.ANY));
     boolean enabled = response.errorCode() != ErrorCode.SECURITY_DISABLED.code();
     if (enabled) {
-      KafkaErrors.check(response.errorCode(), response.errorMessage(), "list ACLs");
+      KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list ACLs");
     }
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
     List<AclBinding> acls = new ArrayList<>();

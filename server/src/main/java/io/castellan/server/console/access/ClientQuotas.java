@@ -2,15 +2,15 @@ package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas;
-import io.castellan.server.console.client.ChangePropagation;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,7 +27,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
 
   /** Which quotas to list. */
   public record QuotaSearch(
-      @Description("Text that the user, client id or IP address must contain, ignoring case")
+      @OpenApiDescription("Text that the user, client id or IP address must contain, ignoring case")
           @Nullable String search,
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
@@ -61,7 +61,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
       boolean defaultClientId,
       @Nullable String ip,
       boolean defaultIp,
-      @Description("Such as producer_byte_rate; for an IP address, connection_creation_rate")
+      @OpenApiDescription("Such as producer_byte_rate; for an IP address, connection_creation_rate")
           String key,
       double value) {
     ClientQuota quota() {
@@ -88,7 +88,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
             KafkaCall.of(
                 new DescribeClientQuotas.Request(List.of(), false),
                 DescribeClientQuotas.Response.class));
-    KafkaErrors.check(response.errorCode(), response.errorMessage(), "list quotas");
+    KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list quotas");
     Map<String, List<ClientQuota>> byEntity = new TreeMap<>();
     if (response.entries() != null) {
       for (DescribeClientQuotas.Response.EntryData entry : response.entries()) {
@@ -111,7 +111,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
         session.kafka(),
         quota.entity(),
         new AlterClientQuotas.Request.OpData(quota.key(), quota.value(), false));
-    ChangePropagation.await(() -> describeAll(session.kafka()).contains(quota));
+    MetadataPropagationWaiter.await(() -> describeAll(session.kafka()).contains(quota));
     return "Set " + quota.key() + " to " + quota.valueWithUnit() + ".";
   }
 
@@ -120,7 +120,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
         session.kafka(),
         input.entity(),
         new AlterClientQuotas.Request.OpData(input.key(), 0, true));
-    ChangePropagation.await(
+    MetadataPropagationWaiter.await(
         () ->
             describeAll(session.kafka()).stream()
                 .noneMatch(quota -> input.equals(new QuotaId(quota.entity(), quota.key()))));
@@ -130,7 +130,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   private static void alter(
       KafkaClusterClient kafka, QuotaTarget entity, AlterClientQuotas.Request.OpData change) {
     entity.validate();
-    AccessNames.checked("key", change.key());
+    AccessControlNameValidator.checked("key", change.key());
     if (entity.isIp() != change.key().equals(IP_KEY)) {
       throw ConsoleException.badRequest(
           IP_KEY + " applies only to IP addresses, and is their only quota.");
@@ -144,7 +144,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
             .sendToAnyBroker(KafkaCall.of(request, AlterClientQuotas.Response.class))
             .entries()
             .get(0);
-    KafkaErrors.check(
+    KafkaErrorTranslator.check(
         result.errorCode(), result.errorMessage(), "change the quota of " + entity.describe());
   }
 }

@@ -60,7 +60,7 @@ public record QuotaTarget(
     }
     for (AlterClientQuotas.Request.EntityData part : parts) {
       if (part.entityName() != null) {
-        AccessNames.checked(part.entityType(), part.entityName());
+        AccessControlNameValidator.checked(part.entityType(), part.entityName());
       }
     }
   }

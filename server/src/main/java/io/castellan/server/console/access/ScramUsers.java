@@ -4,14 +4,14 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.console.client.ChangePropagation;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -32,7 +32,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
 
   /** Which users to list. */
   public record UserSearch(
-      @Description("Text that the name must contain, ignoring case") @Nullable String search,
+      @OpenApiDescription("Text that the name must contain, ignoring case") @Nullable String search,
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
 
@@ -40,7 +40,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   public record ScramUser(String name, String mechanism, int iterations) {}
 
   record CredentialId(
-      String name, @Description("SCRAM-SHA-256 or SCRAM-SHA-512") String mechanism) {
+      String name, @OpenApiDescription("SCRAM-SHA-256 or SCRAM-SHA-512") String mechanism) {
     CredentialId {
       mechanism = hashOf(mechanism).mechanism();
     }
@@ -48,11 +48,11 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
 
   record NewPassword(
       String name,
-      @Description("SCRAM-SHA-256 or SCRAM-SHA-512") String mechanism,
+      @OpenApiDescription("SCRAM-SHA-256 or SCRAM-SHA-512") String mechanism,
       String password,
-      @Description("From 4096, the default, to 16384") @Nullable Integer iterations) {
+      @OpenApiDescription("From 4096, the default, to 16384") @Nullable Integer iterations) {
     NewPassword {
-      name = AccessNames.checked("user name", name);
+      name = AccessControlNameValidator.checked("user name", name);
       if (!name.equals(name.strip())) {
         throw ConsoleException.badRequest("The user name must not start or end with a space.");
       }
@@ -97,7 +97,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
             KafkaCall.of(
                 new DescribeUserScramCredentials.Request(null),
                 DescribeUserScramCredentials.Response.class));
-    KafkaErrors.check(response.errorCode(), response.errorMessage(), "list SCRAM users");
+    KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list SCRAM users");
     List<ScramUser> users = new ArrayList<>();
     for (DescribeUserScramCredentials.Response.Result user : response.results()) {
       for (DescribeUserScramCredentials.Response.CredentialInfo info : user.credentialInfos()) {
@@ -128,19 +128,20 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
         new AlterUserScramCredentials.Request(List.of(), List.of(upsertion)),
         "set the password");
     ScramUser expected = new ScramUser(input.name(), input.mechanism(), iterations);
-    ChangePropagation.await(() -> describeAll(session.kafka()).contains(expected));
+    MetadataPropagationWaiter.await(() -> describeAll(session.kafka()).contains(expected));
     return "Set the " + input.mechanism() + " password.";
   }
 
   static String delete(ConsoleSession session, CredentialId input) {
     AlterUserScramCredentials.Request.ScramCredentialDeletion deletion =
         new AlterUserScramCredentials.Request.ScramCredentialDeletion(
-            AccessNames.checked("user name", input.name()), hashOf(input.mechanism()).code());
+            AccessControlNameValidator.checked("user name", input.name()),
+            hashOf(input.mechanism()).code());
     alter(
         session.kafka(),
         new AlterUserScramCredentials.Request(List.of(deletion), List.of()),
         "delete the credential");
-    ChangePropagation.await(
+    MetadataPropagationWaiter.await(
         () ->
             describeAll(session.kafka()).stream()
                 .noneMatch(
@@ -157,6 +158,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
             .sendToController(KafkaCall.of(request, AlterUserScramCredentials.Response.class))
             .results()
             .get(0);
-    KafkaErrors.check(result.errorCode(), result.errorMessage(), attempt + " of " + result.user());
+    KafkaErrorTranslator.check(
+        result.errorCode(), result.errorMessage(), attempt + " of " + result.user());
   }
 }

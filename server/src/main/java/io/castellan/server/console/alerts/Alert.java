@@ -1,6 +1,6 @@
 package io.castellan.server.console.alerts;
 
-import io.castellan.server.console.health.Problem;
+import io.castellan.server.console.health.ClusterProblem;
 
 /**
  * A cluster problem that matches the alert rules.
@@ -12,4 +12,4 @@ import io.castellan.server.console.health.Problem;
  * @param notified whether this console has sent the firing notification, and so must also send the
  *     resolved one
  */
-public record Alert(Problem problem, long sinceMs, boolean firing, boolean notified) {}
+public record Alert(ClusterProblem problem, long sinceMs, boolean firing, boolean notified) {}

@@ -1,20 +1,20 @@
 package io.castellan.server.console.alerts;
 
 import io.castellan.server.config.ConsoleAlertConfig;
-import io.castellan.server.config.ConsoleKafkaAccess;
+import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.console.client.ClusterAccess;
+import io.castellan.server.console.client.ConsoleConnectionContext;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.BrokerHealth;
-import io.castellan.server.console.health.ClusterInspector;
-import io.castellan.server.console.health.ClusterSnapshot;
-import io.castellan.server.console.health.Problem;
-import io.castellan.server.console.health.ProblemDetector;
-import io.castellan.server.console.history.ClusterHistory;
-import io.castellan.server.console.history.ClusterSample;
-import io.castellan.server.console.history.SampleListener;
+import io.castellan.server.console.health.ClusterHealthInspector;
+import io.castellan.server.console.health.ClusterHealthSnapshot;
+import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.ClusterProblemDetector;
+import io.castellan.server.console.history.ClusterMetricHistory;
+import io.castellan.server.console.history.ClusterMetricSample;
+import io.castellan.server.console.history.MetricSampleListener;
 import io.castellan.server.lane.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -27,15 +27,15 @@ import org.slf4j.LoggerFactory;
  * Evaluates the alert rules after each history sample, with the console's own Kafka credentials.
  * Owned by the sampler's thread, except that any thread may read the results.
  */
-public final class AlertMonitor implements SampleListener, AutoCloseable {
+public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AlertMonitor.class);
 
   private static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
   private static final RetryBackoff WEBHOOK_BACKOFF = new RetryBackoff(1_000, 30_000);
 
-  private final ClusterAccess cluster;
+  private final ConsoleConnectionContext cluster;
   private final ConsoleAlertConfig rules;
-  private final ClusterInspector inspector;
+  private final ClusterHealthInspector inspector;
   private final AlertTracker tracker;
   private final WebhookSender webhook;
   private @Nullable KafkaClusterClient lastClient;
@@ -43,10 +43,10 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
   private volatile List<Alert> alerts = List.of();
   private volatile @Nullable Integer otherSender;
 
-  private AlertMonitor(ClusterAccess cluster, ClusterHistory history) {
+  private AlertMonitor(ConsoleConnectionContext cluster, ClusterMetricHistory history) {
     this.cluster = cluster;
     rules = cluster.config().alerts();
-    inspector = new ClusterInspector(cluster, history);
+    inspector = new ClusterHealthInspector(cluster, history);
     tracker = new AlertTracker(rules.holdMs());
     webhook =
         new WebhookSender(
@@ -54,7 +54,7 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
   }
 
   /** Starts evaluating the alert rules. The console must have a webhook configured. */
-  public static AlertMonitor start(ClusterAccess cluster, ClusterHistory history) {
+  public static AlertMonitor start(ConsoleConnectionContext cluster, ClusterMetricHistory history) {
     AlertMonitor monitor = new AlertMonitor(cluster, history);
     history.addListener(monitor);
     return monitor;
@@ -76,7 +76,7 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
   }
 
   @Override
-  public void onSample(ClusterSample sample, KafkaClusterClient kafka) {
+  public void onSample(ClusterMetricSample sample, KafkaClusterClient kafka) {
     lastClient = kafka;
     evaluate(inspect(kafka));
   }
@@ -90,7 +90,7 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
     evaluate(lastClient == null ? inspector.withoutKafka(reason) : inspect(lastClient));
   }
 
-  private ClusterSnapshot inspect(KafkaClusterClient kafka) {
+  private ClusterHealthSnapshot inspect(KafkaClusterClient kafka) {
     try {
       return inspector.inspect(kafka);
     } catch (ConsoleException e) {
@@ -98,7 +98,7 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
     }
   }
 
-  private void evaluate(ClusterSnapshot snapshot) {
+  private void evaluate(ClusterHealthSnapshot snapshot) {
     if (Thread.currentThread().isInterrupted()) {
       return; // The console is shutting down, which made its requests fail.
     }
@@ -108,8 +108,8 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
       brokers = snapshot.kafka().brokers();
     }
     electSender(brokers);
-    List<Problem> problems =
-        ProblemDetector.detect(snapshot).stream()
+    List<ClusterProblem> problems =
+        ClusterProblemDetector.detect(snapshot).stream()
             .filter(problem -> rules.fires(problem.kind().configName()))
             .toList();
     long nowMs = Clock.SYSTEM.wallClockMs();
@@ -121,7 +121,7 @@ public final class AlertMonitor implements SampleListener, AutoCloseable {
   }
 
   private void electSender(List<BrokerHealth> brokers) {
-    ConsoleKafkaAccess access = Objects.requireNonNull(cluster.config().kafka());
+    ConsoleKafkaConnectionConfig access = Objects.requireNonNull(cluster.config().kafka());
     if (rules.alwaysSends() || access.listenerName() == null) {
       return;
     }

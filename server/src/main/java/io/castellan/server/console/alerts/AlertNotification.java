@@ -1,7 +1,7 @@
 package io.castellan.server.console.alerts;
 
 import io.castellan.server.console.common.DisplayFormat;
-import io.castellan.server.console.health.Problem;
+import io.castellan.server.console.health.ClusterProblem;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
@@ -33,9 +33,9 @@ record AlertNotification(
 
   static AlertNotification of(
       AlertTracker.Transition transition, @Nullable String clusterId, long nowMs) {
-    Problem problem = transition.alert().problem();
+    ClusterProblem problem = transition.alert().problem();
     long sinceMs = transition.alert().sinceMs();
-    List<String> affected = problem.affected().stream().map(Problem.Link::name).toList();
+    List<String> affected = problem.affected().stream().map(ClusterProblem.Link::name).toList();
     String title = problem.summary() + (clusterId == null ? "" : " (cluster " + clusterId + ")");
     String text =
         transition.resolved()
@@ -57,7 +57,7 @@ record AlertNotification(
         transition.resolved() ? Instant.ofEpochMilli(nowMs).toString() : null);
   }
 
-  private static String details(Problem problem, List<String> affected) {
+  private static String details(ClusterProblem problem, List<String> affected) {
     StringBuilder details = new StringBuilder(problem.impact());
     // List the affected resources only if the problem has no single subject. Otherwise the summary
     // already names that subject.

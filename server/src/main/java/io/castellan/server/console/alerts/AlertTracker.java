@@ -1,7 +1,7 @@
 package io.castellan.server.console.alerts;
 
-import io.castellan.server.console.health.Problem;
-import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.ClusterProblemKind;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -48,14 +48,17 @@ final class AlertTracker {
    * @param isSender whether this console is the one that sends new alerts
    */
   List<Transition> update(
-      List<Problem> problems, Predicate<ProblemKind> wasChecked, boolean isSender, long nowMs) {
-    Map<String, Problem> current = new HashMap<>();
+      List<ClusterProblem> problems,
+      Predicate<ClusterProblemKind> wasChecked,
+      boolean isSender,
+      long nowMs) {
+    Map<String, ClusterProblem> current = new HashMap<>();
     problems.forEach(problem -> current.put(problem.id(), problem));
 
     List<Transition> transitions = new ArrayList<>();
-    Map<ProblemKind, Integer> counts = new EnumMap<>(ProblemKind.class);
+    Map<ClusterProblemKind, Integer> counts = new EnumMap<>(ClusterProblemKind.class);
     for (Alert alert : List.copyOf(alerts.values())) {
-      Problem problem = alert.problem();
+      ClusterProblem problem = alert.problem();
       if (current.containsKey(problem.id()) || !wasChecked.test(problem.kind())) {
         counts.merge(problem.kind(), 1, Integer::sum);
       } else {
@@ -65,7 +68,7 @@ final class AlertTracker {
         }
       }
     }
-    for (Problem problem : problems) {
+    for (ClusterProblem problem : problems) {
       Alert previous = alerts.get(problem.id());
       if (previous == null) {
         if (counts.merge(problem.kind(), 1, Integer::sum) > MAX_ALERTS_PER_KIND) {

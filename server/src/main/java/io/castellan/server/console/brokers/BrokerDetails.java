@@ -12,8 +12,8 @@ import java.util.Set;
  */
 public record BrokerDetails(BrokerList.BrokerSummary broker, List<String> warnings) {
 
-  static BrokerDetails fetch(ConsoleSession session, BrokerRoutes.BrokerId input) {
-    ClusterAssignment cluster = ClusterAssignment.fetch(session.kafka());
+  static BrokerDetails fetch(ConsoleSession session, BrokerConsoleRoutes.BrokerId input) {
+    ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(session.kafka());
     cluster.requireKnown(input.id());
     Set<String> warnings = new LinkedHashSet<>();
     BrokerList.BrokerSummary broker =

@@ -7,8 +7,8 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.SupportedApis;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
-import io.castellan.server.console.web.NoParameters;
+import io.castellan.server.console.web.EmptyRouteParameters;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -26,23 +26,25 @@ import org.jspecify.annotations.Nullable;
  */
 public record BrokerList(
     List<BrokerSummary> brokers,
-    @Description("Partitions whose preferred leader is in sync but is not the leader")
+    @OpenApiDescription("Partitions whose preferred leader is in sync but is not the leader")
         int electablePartitions,
-    @Description("Whether a broker has a replication throttle") boolean throttled,
+    @OpenApiDescription("Whether a broker has a replication throttle") boolean throttled,
     List<String> warnings) {
 
   /** One row of the broker list. */
   public record BrokerSummary(
       int id,
-      @Description("False for a broker that has replicas but is down") boolean live,
+      @OpenApiDescription("False for a broker that has replicas but is down") boolean live,
       @Nullable String address,
       @Nullable String rack,
-      @Description("Always false in an Apache Kafka cluster in KRaft mode") boolean controller,
+      @OpenApiDescription("Always false in an Apache Kafka cluster in KRaft mode")
+          boolean controller,
       int replicas,
       int outOfSyncReplicas,
       int leaders,
       int preferredLeaders,
-      @Description("Empty without Describe on the cluster") List<BrokerLogDirectory> logDirs) {
+      @OpenApiDescription("Empty without Describe on the cluster")
+          List<BrokerLogDirectory> logDirs) {
 
     /** Returns the size of all replicas, or null if it is unknown. */
     public @Nullable Long sizeBytes() {
@@ -59,9 +61,9 @@ public record BrokerList(
     }
   }
 
-  static BrokerList fetch(ConsoleSession session, NoParameters input) {
+  static BrokerList fetch(ConsoleSession session, EmptyRouteParameters input) {
     KafkaClusterClient kafka = session.kafka();
-    ClusterAssignment cluster = ClusterAssignment.fetch(kafka);
+    ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(kafka);
     Set<String> warnings = new LinkedHashSet<>();
     return new BrokerList(
         summarize(kafka, cluster, cluster.brokerIds(), warnings),
@@ -72,7 +74,10 @@ public record BrokerList(
   }
 
   static List<BrokerSummary> summarize(
-      KafkaClusterClient kafka, ClusterAssignment cluster, Set<Integer> ids, Set<String> warnings) {
+      KafkaClusterClient kafka,
+      ClusterReplicaAssignment cluster,
+      Set<Integer> ids,
+      Set<String> warnings) {
     List<Integer> live = ids.stream().filter(cluster.liveBrokers()::containsKey).toList();
     LogDirUsage usage = LogDirUsage.fetch(kafka, live, null, warnings::add);
     if (usage.byBroker().containsValue(List.of())) {
@@ -80,13 +85,14 @@ public record BrokerList(
     }
     Collection<Metadata.Response.Partition> partitions = cluster.partitions().values();
     Map<Integer, Integer> replicas =
-        ClusterAssignment.countByBroker(partitions, Metadata.Response.Partition::replicaNodes);
+        ClusterReplicaAssignment.countByBroker(
+            partitions, Metadata.Response.Partition::replicaNodes);
     Map<Integer, Integer> inSync =
-        ClusterAssignment.countByBroker(partitions, Metadata.Response.Partition::isrNodes);
+        ClusterReplicaAssignment.countByBroker(partitions, Metadata.Response.Partition::isrNodes);
     Map<Integer, Integer> leaders =
-        ClusterAssignment.countByBroker(partitions, p -> List.of(p.leaderId()));
+        ClusterReplicaAssignment.countByBroker(partitions, p -> List.of(p.leaderId()));
     Map<Integer, Integer> preferred =
-        ClusterAssignment.countByBroker(partitions, p -> p.replicaNodes().subList(0, 1));
+        ClusterReplicaAssignment.countByBroker(partitions, p -> p.replicaNodes().subList(0, 1));
     boolean controllerIsKnown = reportsRealController(kafka);
 
     List<BrokerSummary> summaries = new ArrayList<>();

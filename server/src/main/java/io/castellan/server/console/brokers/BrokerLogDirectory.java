@@ -2,7 +2,7 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -11,9 +11,10 @@ public record BrokerLogDirectory(
     String path,
     boolean offline,
     int replicas,
-    @Description("The size of the replicas in this directory") long sizeBytes,
-    @Description("The size of the volume; null before Kafka 3.3") @Nullable Long totalBytes,
-    @Description("The free space of the volume; null before Kafka 3.3") @Nullable Long freeBytes) {
+    @OpenApiDescription("The size of the replicas in this directory") long sizeBytes,
+    @OpenApiDescription("The size of the volume; null before Kafka 3.3") @Nullable Long totalBytes,
+    @OpenApiDescription("The free space of the volume; null before Kafka 3.3")
+        @Nullable Long freeBytes) {
 
   static BrokerLogDirectory of(DescribeLogDirs.Response.Result directory) {
     List<DescribeLogDirs.Response.Partition> replicas =

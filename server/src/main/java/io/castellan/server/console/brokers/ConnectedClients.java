@@ -1,11 +1,11 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * DescribeConfigs if the request names {@link #KEY}; Apache Kafka ignores the unknown key.
  */
 public record ConnectedClients(
-    @Description("False for Apache Kafka, which reports its clients only through JMX")
+    @OpenApiDescription("False for Apache Kafka, which reports its clients only through JMX")
         boolean supported,
     int connections,
     ListPage<ClientSoftware> clients) {
@@ -31,7 +31,8 @@ public record ConnectedClients(
   public record ClientSoftware(
       String listener,
       String name,
-      @Description("A version that starts with ~ is inferred from the client's first request")
+      @OpenApiDescription(
+              "A version that starts with ~ is inferred from the client's first request")
           String version,
       int connections) {}
 
@@ -43,10 +44,10 @@ public record ConnectedClients(
     DescribeConfigs.Response.Result result =
         session
             .kafka()
-            .send(input.id(), ConfigRequests.describeBroker(input.id(), List.of(KEY)))
+            .send(input.id(), BulkConfigRequestBuilder.describeBroker(input.id(), List.of(KEY)))
             .results()
             .get(0);
-    KafkaErrors.check(
+    KafkaErrorTranslator.check(
         result.errorCode(), result.errorMessage(), "list the clients of broker " + input.id());
     String table = result.configs().isEmpty() ? null : result.configs().get(0).value();
     List<ClientSoftware> clients =

@@ -8,7 +8,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -28,10 +28,11 @@ import org.jspecify.annotations.Nullable;
  * @param warnings what could not be fetched, and why
  */
 public record ReassignmentPlan(
-    @Description("Identifies these moves; pass it to execute them") String planId,
+    @OpenApiDescription("Identifies these moves; pass it to execute them") String planId,
     int replicasToCopy,
-    @Description("Null if the size of a partition is unknown") @Nullable Long bytesToCopy,
-    @Description("Partitions that the plan leaves out because they have no leader to copy from")
+    @OpenApiDescription("Null if the size of a partition is unknown") @Nullable Long bytesToCopy,
+    @OpenApiDescription(
+            "Partitions that the plan leaves out because they have no leader to copy from")
         int leaderlessPartitions,
     List<BrokerChange> brokers,
     ListPage<PlannedMove> moves,
@@ -39,7 +40,7 @@ public record ReassignmentPlan(
 
   /** What to plan, and which page of the moves to return. */
   public record PlanGoal(
-      @Description("The brokers to drain; none to balance the cluster") List<Integer> drain,
+      @OpenApiDescription("The brokers to drain; none to balance the cluster") List<Integer> drain,
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
 
@@ -58,12 +59,12 @@ public record ReassignmentPlan(
       int partition,
       List<Integer> from,
       List<Integer> to,
-      @Description("Empty if only the order of the replicas changes") List<Integer> adding,
+      @OpenApiDescription("Empty if only the order of the replicas changes") List<Integer> adding,
       @Nullable Long bytesToCopy) {}
 
   static ReassignmentPlan fetch(ConsoleSession session, PlanGoal input) {
     KafkaClusterClient kafka = session.kafka();
-    ClusterAssignment cluster = fetchStableAssignment(kafka);
+    ClusterReplicaAssignment cluster = fetchStableAssignment(kafka);
     List<Move> moves = propose(cluster, input.drain());
     Set<String> warnings = new LinkedHashSet<>();
     Map<PartitionId, Long> sizes =
@@ -87,15 +88,15 @@ public record ReassignmentPlan(
    * Fetches the replica assignment. Fails while a reassignment is in progress, because the metadata
    * then lists both the old and the new replicas.
    */
-  static ClusterAssignment fetchStableAssignment(KafkaClusterClient kafka) {
+  static ClusterReplicaAssignment fetchStableAssignment(KafkaClusterClient kafka) {
     if (!ReassignmentProgress.fetchMoves(kafka).isEmpty()) {
       throw ConsoleException.conflict(
           "A reassignment is in progress. Wait until it completes, or cancel it.");
     }
-    return ClusterAssignment.fetch(kafka);
+    return ClusterReplicaAssignment.fetch(kafka);
   }
 
-  static List<Move> propose(ClusterAssignment cluster, List<Integer> drain) {
+  static List<Move> propose(ClusterReplicaAssignment cluster, List<Integer> drain) {
     Set<Integer> drained = Set.copyOf(drain);
     drained.forEach(cluster::requireKnown);
     List<ReassignmentPlanner.Broker> targets = new ArrayList<>();
@@ -149,16 +150,19 @@ public record ReassignmentPlan(
         bytes == null ? null : bytes * adding.size());
   }
 
-  private static List<BrokerChange> brokerChanges(ClusterAssignment cluster, List<Move> moves) {
+  private static List<BrokerChange> brokerChanges(
+      ClusterReplicaAssignment cluster, List<Move> moves) {
     Map<PartitionId, List<Integer>> before = cluster.replicas();
     Map<PartitionId, List<Integer>> after = new HashMap<>(before);
     moves.forEach(move -> after.put(move.partition(), move.to()));
-    Map<Integer, Integer> replicasBefore = ClusterAssignment.countByBroker(before.values(), r -> r);
-    Map<Integer, Integer> replicasAfter = ClusterAssignment.countByBroker(after.values(), r -> r);
+    Map<Integer, Integer> replicasBefore =
+        ClusterReplicaAssignment.countByBroker(before.values(), r -> r);
+    Map<Integer, Integer> replicasAfter =
+        ClusterReplicaAssignment.countByBroker(after.values(), r -> r);
     Map<Integer, Integer> leadersBefore =
-        ClusterAssignment.countByBroker(before.values(), r -> r.subList(0, 1));
+        ClusterReplicaAssignment.countByBroker(before.values(), r -> r.subList(0, 1));
     Map<Integer, Integer> leadersAfter =
-        ClusterAssignment.countByBroker(after.values(), r -> r.subList(0, 1));
+        ClusterReplicaAssignment.countByBroker(after.values(), r -> r.subList(0, 1));
     List<BrokerChange> changes = new ArrayList<>();
     for (int id : cluster.brokerIds()) {
       Metadata.Response.Broker broker = cluster.liveBrokers().get(id);

@@ -6,12 +6,12 @@ import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,8 +30,8 @@ public record ReassignmentProgress(
     ListPage<OngoingMove> partitions,
     long remainingBytes,
     ReassignmentThrottle throttle,
-    @Description("The live brokers and those that have replicas") List<Integer> brokers,
-    @Description("Partitions whose preferred leader is in sync but is not the leader")
+    @OpenApiDescription("The live brokers and those that have replicas") List<Integer> brokers,
+    @OpenApiDescription("Partitions whose preferred leader is in sync but is not the leader")
         int electablePartitions,
     List<String> warnings) {
 
@@ -50,7 +50,7 @@ public record ReassignmentProgress(
   static ReassignmentProgress fetch(ConsoleSession session, ProgressPage input) {
     KafkaClusterClient kafka = session.kafka();
     List<Move> moves = fetchMoves(kafka);
-    ClusterAssignment cluster = ClusterAssignment.fetch(kafka);
+    ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(kafka);
     Set<String> warnings = new LinkedHashSet<>();
     Set<Integer> brokers = moves.isEmpty() ? Set.of() : cluster.liveBrokers().keySet();
     LogDirUsage usage = LogDirUsage.fetch(kafka, brokers, null, warnings::add);
@@ -90,7 +90,7 @@ public record ReassignmentProgress(
             KafkaCall.of(
                 new ListPartitionReassignments.Request(ADMIN_TIMEOUT_MS, null),
                 ListPartitionReassignments.Response.class));
-    KafkaErrors.check(response.errorCode(), response.errorMessage(), "list reassignments");
+    KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list reassignments");
     List<Move> moves = new ArrayList<>();
     for (ListPartitionReassignments.Response.OngoingTopicReassignment topic : response.topics()) {
       for (ListPartitionReassignments.Response.OngoingPartitionReassignment partition :

@@ -4,13 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
-import io.castellan.server.console.client.ChangePropagation;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReassignmentThrottle(
     List<BrokerRate> brokers,
-    @Description("The topics that list throttled replicas") List<String> topics) {
+    @OpenApiDescription("The topics that list throttled replicas") List<String> topics) {
   private static final List<String> RATE_KEYS =
       List.of("leader.replication.throttled.rate", "follower.replication.throttled.rate");
   private static final List<String> REPLICA_KEYS =
@@ -41,7 +41,8 @@ public record ReassignmentThrottle(
   /** The throttle of one broker. */
   public record BrokerRate(
       int broker,
-      @Description("The lower of the leader and follower rates; null if the broker hides them")
+      @OpenApiDescription(
+              "The lower of the leader and follower rates; null if the broker hides them")
           @Nullable Long bytesPerSecond) {}
 
   /** Returns whether any part of a throttle is set. */
@@ -51,14 +52,16 @@ public record ReassignmentThrottle(
 
   /** Returns the throttle of the live brokers and topics whose config the user may describe. */
   static ReassignmentThrottle fetch(
-      KafkaClusterClient kafka, ClusterAssignment cluster, Consumer<String> onFailure) {
+      KafkaClusterClient kafka, ClusterReplicaAssignment cluster, Consumer<String> onFailure) {
     List<String> names =
         cluster.partitions().keySet().stream().map(PartitionId::topic).distinct().toList();
     List<String> throttled = new ArrayList<>();
     for (List<String> batch : batches(names)) {
       for (DescribeConfigs.Response.Result topic :
           kafka
-              .sendToAnyBroker(ConfigRequests.describe(ConfigRequests.TOPIC, batch, REPLICA_KEYS))
+              .sendToAnyBroker(
+                  BulkConfigRequestBuilder.describe(
+                      BulkConfigRequestBuilder.TOPIC, batch, REPLICA_KEYS))
               .results()) {
         if (topic.configs().stream().anyMatch(c -> c.value() != null && !c.value().isEmpty())) {
           throttled.add(topic.resourceName());
@@ -72,7 +75,7 @@ public record ReassignmentThrottle(
   static List<BrokerRate> fetchRates(
       KafkaClusterClient kafka, Set<Integer> brokerIds, Consumer<String> onFailure) {
     Map<Integer, KafkaCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
-    brokerIds.forEach(id -> calls.put(id, ConfigRequests.describeBroker(id, RATE_KEYS)));
+    brokerIds.forEach(id -> calls.put(id, BulkConfigRequestBuilder.describeBroker(id, RATE_KEYS)));
     List<BrokerRate> rates = new ArrayList<>();
     kafka
         .sendToEach(calls, onFailure)
@@ -81,7 +84,7 @@ public record ReassignmentThrottle(
               DescribeConfigs.Response.Result result = response.results().get(0);
               if (result.errorCode() != ErrorCode.NONE.code()) {
                 onFailure.accept(
-                    KafkaErrors.describe(
+                    KafkaErrorTranslator.describe(
                         result.errorCode(), result.errorMessage(), "read replication throttles"));
               }
               List<DescribeConfigs.Response.ResourceResult> set =
@@ -131,7 +134,7 @@ public record ReassignmentThrottle(
     involved.forEach(id -> alterBroker(kafka, id, List.of(rate, rate)));
     // Wait until the brokers report the throttle rate. A broker that has not applied it yet would
     // replicate at full speed.
-    ChangePropagation.await(
+    MetadataPropagationWaiter.await(
         () ->
             fetchRates(kafka, involved, failure -> {}).stream()
                     .filter(r -> r.bytesPerSecond() == null || r.bytesPerSecond() == bytesPerSecond)
@@ -150,7 +153,7 @@ public record ReassignmentThrottle(
 
   /** Removes the throttle from all live brokers and all topics. */
   static void remove(KafkaClusterClient kafka) {
-    ClusterAssignment cluster = ClusterAssignment.fetch(kafka);
+    ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(kafka);
     ReassignmentThrottle throttle =
         fetch(
             kafka,
@@ -161,12 +164,15 @@ public record ReassignmentThrottle(
     throttle.brokers().forEach(rate -> alterBroker(kafka, rate.broker(), UNSET));
     alterTopics(
         kafka, throttle.topics().stream().collect(Collectors.toMap(name -> name, name -> UNSET)));
-    ChangePropagation.await(() -> !fetch(kafka, cluster, failure -> {}).exists());
+    MetadataPropagationWaiter.await(() -> !fetch(kafka, cluster, failure -> {}).exists());
   }
 
   private static void alterBroker(KafkaClusterClient kafka, int id, List<String> rates) {
     Map<String, List<String>> values = Map.of(Integer.toString(id), rates);
-    check(kafka.send(id, ConfigRequests.alter(ConfigRequests.BROKER, RATE_KEYS, values)), "broker");
+    check(
+        kafka.send(
+            id, BulkConfigRequestBuilder.alter(BulkConfigRequestBuilder.BROKER, RATE_KEYS, values)),
+        "broker");
   }
 
   private static void alterTopics(KafkaClusterClient kafka, Map<String, List<String>> lists) {
@@ -174,7 +180,8 @@ public record ReassignmentThrottle(
       Map<String, List<String>> values = new TreeMap<>(lists);
       values.keySet().retainAll(Set.copyOf(batch));
       check(
-          kafka.sendToAnyBroker(ConfigRequests.alter(ConfigRequests.TOPIC, REPLICA_KEYS, values)),
+          kafka.sendToAnyBroker(
+              BulkConfigRequestBuilder.alter(BulkConfigRequestBuilder.TOPIC, REPLICA_KEYS, values)),
           "topic");
     }
   }
@@ -182,7 +189,7 @@ public record ReassignmentThrottle(
   private static void check(IncrementalAlterConfigs.Response response, String resourceType) {
     for (IncrementalAlterConfigs.Response.AlterConfigsResourceResponse result :
         response.responses()) {
-      KafkaErrors.check(
+      KafkaErrorTranslator.check(
           result.errorCode(),
           result.errorMessage(),
           "change the throttle of " + resourceType + " " + result.resourceName());

@@ -52,7 +52,9 @@ public final class CommittedOffsets {
    * @param onFailure receives each distinct failure once
    */
   public static Map<String, Map<PartitionId, Position>> fetch(
-      KafkaClusterClient kafka, Collection<CoordinatedGroup> groups, Consumer<String> onFailure) {
+      KafkaClusterClient kafka,
+      Collection<GroupListingWithCoordinator> groups,
+      Consumer<String> onFailure) {
     Map<String, Map<PartitionId, Position>> offsets = new HashMap<>();
     forEach(kafka, groups, offsets::put, onFailure);
     return offsets;
@@ -61,7 +63,7 @@ public final class CommittedOffsets {
   /** Like {@link #fetch}, but holds only one batch per coordinator in memory at a time. */
   public static void forEach(
       KafkaClusterClient kafka,
-      Collection<CoordinatedGroup> groups,
+      Collection<GroupListingWithCoordinator> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<String> onFailure) {
     Set<Short> reportedErrors = new HashSet<>();
@@ -71,13 +73,13 @@ public final class CommittedOffsets {
             onGroup.accept(result.groupId(), result.offsets());
           } else if (reportedErrors.add(result.errorCode())) {
             onFailure.accept(
-                KafkaErrors.describe(
+                KafkaErrorTranslator.describe(
                     result.errorCode(), null, "fetch the offsets of group " + result.groupId()));
           }
         };
     for (boolean share : new boolean[] {false, true}) {
       Map<Integer, List<String>> remaining = new TreeMap<>();
-      for (CoordinatedGroup group : groups) {
+      for (GroupListingWithCoordinator group : groups) {
         if (group.isShareGroup() == share) {
           remaining.computeIfAbsent(group.coordinatorId(), id -> new ArrayList<>()).add(group.id());
         }

@@ -85,7 +85,8 @@ public record ConfigResource(Type type, String name) {
                     .since(1))
             .results()
             .get(0);
-    KafkaErrors.check(result.errorCode(), result.errorMessage(), "describe the config of " + this);
+    KafkaErrorTranslator.check(
+        result.errorCode(), result.errorMessage(), "describe the config of " + this);
     return result.configs().stream()
         .map(
             config ->
@@ -110,8 +111,9 @@ public record ConfigResource(Type type, String name) {
         send(kafka, KafkaCall.of(request, IncrementalAlterConfigs.Response.class))
             .responses()
             .get(0);
-    KafkaErrors.check(result.errorCode(), result.errorMessage(), "change " + key + " of " + this);
-    ChangePropagation.await(() -> hasValue(kafka, key, value));
+    KafkaErrorTranslator.check(
+        result.errorCode(), result.errorMessage(), "change " + key + " of " + this);
+    MetadataPropagationWaiter.await(() -> hasValue(kafka, key, value));
   }
 
   private boolean hasValue(KafkaClusterClient kafka, String key, @Nullable String value) {

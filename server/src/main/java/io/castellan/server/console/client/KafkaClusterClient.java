@@ -74,13 +74,14 @@ public final class KafkaClusterClient implements AutoCloseable {
               + " and hyphens.");
     }
     Metadata.Response.Topic topic = metadata(List.of(name)).topics().get(0);
-    KafkaErrors.check(topic.errorCode(), null, "describe topic " + name);
+    KafkaErrorTranslator.check(topic.errorCode(), null, "describe topic " + name);
     return topic;
   }
 
   /** Waits briefly until a topic's metadata shows a change that was just acknowledged. */
   public void awaitMetadata(String topic, Predicate<Metadata.Response.Topic> showsChange) {
-    ChangePropagation.await(() -> showsChange.test(metadata(List.of(topic)).topics().get(0)));
+    MetadataPropagationWaiter.await(
+        () -> showsChange.test(metadata(List.of(topic)).topics().get(0)));
   }
 
   private Metadata.Response fetchMetadata(@Nullable List<Metadata.Request.Topic> topics) {

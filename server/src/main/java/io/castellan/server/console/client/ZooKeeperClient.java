@@ -197,16 +197,16 @@ public final class ZooKeeperClient {
           return (zk, done) -> zk.forEachChild(path, keep, done);
         });
     requireWithinBatchLimit(totalBytes);
-    children.values().forEach(names -> names.sort(ChildSelection.NAME_ORDER));
+    children.values().forEach(names -> names.sort(ZnodeChildPageCollector.NAME_ORDER));
     return children;
   }
 
   /**
-   * Lists a znode's children and passes each name to the given {@link ChildSelection}.
+   * Lists a znode's children and passes each name to the given {@link ZnodeChildPageCollector}.
    *
    * @param numChildren the number of children, from the znode's stat
    */
-  public void selectChildren(String path, int numChildren, ChildSelection selection) {
+  public void selectChildren(String path, int numChildren, ZnodeChildPageCollector selection) {
     if (numChildren > MAX_LISTED_CHILDREN) {
       throw ConsoleException.conflict(
           "The console lists the children of a znode only if it has at most "
@@ -349,7 +349,7 @@ public final class ZooKeeperClient {
   private void requireOwnPermission(Collection<String> paths, int permissions, String operation) {
     Collection<Refusal> reasons = refusals(paths, permissions).values();
     if (reasons.contains(Refusal.ACL_NOT_READABLE)) {
-      throw ZooKeeperErrors.toException(KeeperError.NO_AUTH, operation);
+      throw ZooKeeperErrorTranslator.toException(KeeperError.NO_AUTH, operation);
     } else if (!reasons.isEmpty()) {
       throw ConsoleException.forbidden(
           "Cannot "
@@ -389,7 +389,7 @@ public final class ZooKeeperClient {
 
   private static <T> T value(ZkOperationResult<T> result, String operation) {
     if (!result.isOk()) {
-      throw ZooKeeperErrors.toException(result.error(), operation);
+      throw ZooKeeperErrorTranslator.toException(result.error(), operation);
     }
     return result.get();
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.client;
 
-import io.castellan.server.config.ConsoleZooKeeperAccess;
+import io.castellan.server.config.ConsoleZooKeeperConnectionConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.console.common.ConsoleException;
@@ -49,8 +49,8 @@ public final class ZooKeeperSession implements AutoCloseable {
 
   private static final Semaphore OPEN_SESSIONS = new Semaphore(MAX_OPEN_SESSIONS);
 
-  private final ClusterAccess cluster;
-  private final ConsoleZooKeeperAccess access;
+  private final ConsoleConnectionContext cluster;
+  private final ConsoleZooKeeperConnectionConfig access;
   private final NettyTransport transport;
   private @Nullable ZooKeeperCredentials credentials;
   private @Nullable ZkClient client;
@@ -74,8 +74,9 @@ public final class ZooKeeperSession implements AutoCloseable {
    *
    * @param credentials null for none
    */
-  public ZooKeeperSession(ClusterAccess cluster, @Nullable ZooKeeperCredentials credentials) {
-    ConsoleZooKeeperAccess configured = cluster.config().zooKeeper();
+  public ZooKeeperSession(
+      ConsoleConnectionContext cluster, @Nullable ZooKeeperCredentials credentials) {
+    ConsoleZooKeeperConnectionConfig configured = cluster.config().zooKeeper();
     if (configured == null) {
       throw ConsoleException.notFound("This console shows only Kafka. It has no ZooKeeper.");
     }
@@ -88,7 +89,7 @@ public final class ZooKeeperSession implements AutoCloseable {
             : cluster.transport().withSecurity(TlsContext.open(configured.tls()).clientSecurity());
   }
 
-  ClusterAccess cluster() {
+  ConsoleConnectionContext cluster() {
     return cluster;
   }
 

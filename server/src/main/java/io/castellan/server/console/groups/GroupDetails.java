@@ -6,7 +6,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -29,12 +29,12 @@ public record GroupDetails(
     GroupType type,
     String protocolType,
     String state,
-    @Description("The assignor, or the protocol that a classic group selected")
+    @OpenApiDescription("The assignor, or the protocol that a classic group selected")
         @Nullable String assignor,
-    @Description("The id of the coordinating broker; null in ZooKeeper")
+    @OpenApiDescription("The id of the coordinating broker; null in ZooKeeper")
         @Nullable Integer coordinator,
-    @Description("In records, over all topics") @Nullable Long lag,
-    @Description("The topics in which the group has offsets or assigned partitions")
+    @OpenApiDescription("In records, over all topics") @Nullable Long lag,
+    @OpenApiDescription("The topics in which the group has offsets or assigned partitions")
         List<String> topics,
     ListPage<PartitionLag> partitions,
     ListPage<GroupMember> members,
@@ -48,17 +48,18 @@ public record GroupDetails(
 
   /** Which group, and which of its partitions and members, to describe. */
   public record Selection(
-      @Description(GroupAddress.GROUP_DESCRIPTION) String group,
-      @Description(GroupAddress.STORAGE_DESCRIPTION) GroupAddress.@Nullable OffsetStorage storage,
-      @Description("Only the partitions of this topic") @Nullable String topic,
+      @OpenApiDescription(ConsumerGroupUrlParameters.GROUP_DESCRIPTION) String group,
+      @OpenApiDescription(ConsumerGroupUrlParameters.STORAGE_DESCRIPTION)
+          ConsumerGroupUrlParameters.@Nullable OffsetStorage storage,
+      @OpenApiDescription("Only the partitions of this topic") @Nullable String topic,
       @Nullable SortKey sort,
-      @Description("The page of partitions") @Nullable Integer page,
+      @OpenApiDescription("The page of partitions") @Nullable Integer page,
       @Nullable Integer memberPage,
       @Nullable Integer pageSize) {
 
     /** Returns the address of the group. */
-    public GroupAddress address() {
-      return new GroupAddress(group, storage);
+    public ConsumerGroupUrlParameters address() {
+      return new ConsumerGroupUrlParameters(group, storage);
     }
   }
 
@@ -66,15 +67,16 @@ public record GroupDetails(
   public record PartitionLag(
       String topic,
       int partition,
-      @Description("For a share group, its start offset") @Nullable Long committedOffset,
+      @OpenApiDescription("For a share group, its start offset") @Nullable Long committedOffset,
       @Nullable Long endOffset,
-      @Description("In records") @Nullable Long lag,
-      @Description("The age of the next unconsumed record") @Nullable Long lagMs,
-      @Description("Whether lagMs comes from offset lookups, and not from the record")
+      @OpenApiDescription("In records") @Nullable Long lag,
+      @OpenApiDescription("The age of the next unconsumed record") @Nullable Long lagMs,
+      @OpenApiDescription("Whether lagMs comes from offset lookups, and not from the record")
           boolean lagEstimated,
-      @Description("Whether the committed offset is before the start or after the end of the log")
+      @OpenApiDescription(
+              "Whether the committed offset is before the start or after the end of the log")
           boolean outOfRange,
-      @Description("The instance or client ids of up to 10 assigned members")
+      @OpenApiDescription("The instance or client ids of up to 10 assigned members")
           List<String> consumers) {
 
     /**
@@ -97,7 +99,7 @@ public record GroupDetails(
         .orElse(null);
   }
 
-  static GroupDetails fetch(GroupStores stores, ConsoleSession session, Selection input) {
+  static GroupDetails fetch(GroupStoreFactory stores, ConsoleSession session, Selection input) {
     GroupStore.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
     ListedGroup group = snapshot.group();
     GroupDescription description = snapshot.description();
@@ -147,7 +149,7 @@ public record GroupDetails(
       TopicEndOffsets ends,
       Map<PartitionId, List<GroupMember>> owners) {
     Map<PartitionId, Long> starts = ends.fetchStartOffsets(page.items());
-    Map<PartitionId, TimeLag> timeLags = new HashMap<>();
+    Map<PartitionId, ConsumerTimeLag> timeLags = new HashMap<>();
     Map<PartitionId, Long> nextOffsets = new HashMap<>();
     for (PartitionId id : page.items()) {
       Position position = offsets.get(id);
@@ -157,16 +159,16 @@ public record GroupDetails(
         if (next < end && position.lag(end) > 0) {
           nextOffsets.put(id, next);
         } else {
-          timeLags.put(id, TimeLag.NONE);
+          timeLags.put(id, ConsumerTimeLag.NONE);
         }
       }
     }
-    timeLags.putAll(TimeLag.fetch(kafka, nextOffsets));
+    timeLags.putAll(ConsumerTimeLag.fetch(kafka, nextOffsets));
     return page.map(
         id -> {
           Position position = offsets.get(id);
           Long end = ends.endOffset(id);
-          TimeLag timeLag = timeLags.get(id);
+          ConsumerTimeLag timeLag = timeLags.get(id);
           return new PartitionLag(
               id.topic(),
               id.partition(),

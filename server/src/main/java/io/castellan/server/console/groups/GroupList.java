@@ -2,7 +2,7 @@ package io.castellan.server.console.groups;
 
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,15 +30,16 @@ public record GroupList(ListPage<GroupSummary> groups, List<String> warnings) {
 
   /** Which groups to list. */
   public record Search(
-      @Description("Only the groups that consume this topic, with their lag in it")
+      @OpenApiDescription("Only the groups that consume this topic, with their lag in it")
           @Nullable String topic,
-      @Description("Text that the group id must contain, ignoring case") @Nullable String search,
+      @OpenApiDescription("Text that the group id must contain, ignoring case")
+          @Nullable String search,
       @Nullable GroupType type,
       @Nullable SortKey sort,
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
 
-  static GroupList fetch(GroupStores stores, ConsoleSession session, Search input) {
+  static GroupList fetch(GroupStoreFactory stores, ConsoleSession session, Search input) {
     if (input.topic() != null) {
       // Throws unless the user may describe the topic.
       session.kafka().topic(input.topic());

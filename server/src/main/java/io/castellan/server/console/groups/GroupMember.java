@@ -1,7 +1,7 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -13,11 +13,12 @@ import org.jspecify.annotations.Nullable;
 /** A member of a group, with what is assigned to it. */
 public record GroupMember(
     String memberId,
-    @Description("The group.instance.id of a static member") @Nullable String instanceId,
+    @OpenApiDescription("The group.instance.id of a static member") @Nullable String instanceId,
     @Nullable String clientId,
     @Nullable String host,
-    @Description("The assigned partitions by topic") Map<String, List<Integer>> assignment,
-    @Description("The tasks of a Streams client, or the connectors and tasks of a Connect worker")
+    @OpenApiDescription("The assigned partitions by topic") Map<String, List<Integer>> assignment,
+    @OpenApiDescription(
+            "The tasks of a Streams client, or the connectors and tasks of a Connect worker")
         List<String> tasks) {
 
   /** Removes the slash that brokers put before a client's address. */

@@ -94,7 +94,7 @@ final class GroupSummarizer {
         mayHaveMembers.add(group);
       }
     }
-    for (List<ListedGroup> batch : Batches.of(mayHaveMembers, GROUPS_PER_DESCRIBE)) {
+    for (List<ListedGroup> batch : ListSplitter.of(mayHaveMembers, GROUPS_PER_DESCRIBE)) {
       store
           .describe(batch, onFailure)
           .forEach(

@@ -1,6 +1,6 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import org.jspecify.annotations.Nullable;
 
 /** One row of a list of groups. A figure that could not be fetched is null. */
@@ -10,11 +10,12 @@ public record GroupSummary(
     String protocolType,
     @Nullable String state,
     @Nullable Integer members,
-    @Description("The number of topics in which the group has offsets") @Nullable Integer topics,
-    @Description("In records; null if the group has no offsets") @Nullable Long lag) {
+    @OpenApiDescription("The number of topics in which the group has offsets")
+        @Nullable Integer topics,
+    @OpenApiDescription("In records; null if the group has no offsets") @Nullable Long lag) {
 
   /** Returns the address of the group's page. */
-  public GroupAddress address() {
-    return GroupAddress.of(id, type);
+  public ConsumerGroupUrlParameters address() {
+    return ConsumerGroupUrlParameters.of(id, type);
   }
 }

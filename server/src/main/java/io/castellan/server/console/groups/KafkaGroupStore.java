@@ -8,10 +8,10 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.server.console.client.CommittedOffsets;
 import io.castellan.server.console.client.CommittedOffsets.Position;
-import io.castellan.server.console.client.CoordinatedGroup;
+import io.castellan.server.console.client.GroupListingWithCoordinator;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
@@ -46,7 +46,7 @@ final class KafkaGroupStore implements GroupStore {
       onFailure.accept(
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
-    return CoordinatedGroup.list(kafka, brokers, onFailure).stream()
+    return GroupListingWithCoordinator.list(kafka, brokers, onFailure).stream()
         .map(
             group ->
                 new ListedGroup(
@@ -74,21 +74,22 @@ final class KafkaGroupStore implements GroupStore {
           .computeIfAbsent(group.coordinatorId(), id -> new ArrayList<>())
           .add(group.id());
     }
-    List<GroupDescribeCalls.Result> results = new ArrayList<>();
+    List<ConsumerGroupDescriber.Result> results = new ArrayList<>();
     batches.forEach(
         (type, byCoordinator) -> {
-          Map<Integer, KafkaCall<?, List<GroupDescribeCalls.Result>>> calls = new TreeMap<>();
+          Map<Integer, KafkaCall<?, List<ConsumerGroupDescriber.Result>>> calls = new TreeMap<>();
           byCoordinator.forEach(
-              (broker, ids) -> calls.put(broker, GroupDescribeCalls.of(type, ids)));
+              (broker, ids) -> calls.put(broker, ConsumerGroupDescriber.of(type, ids)));
           kafka.sendToEach(calls, onFailure).values().forEach(results::addAll);
         });
 
     Map<String, GroupDescription> descriptions = new HashMap<>();
-    for (GroupDescribeCalls.Result result : results) {
+    for (ConsumerGroupDescriber.Result result : results) {
       if (result.errorCode() == 0) {
         descriptions.put(result.id(), result.description());
       } else if (result.errorCode() != ErrorCode.GROUP_ID_NOT_FOUND.code()) {
-        onFailure.accept(KafkaErrors.describe(result.errorCode(), null, "describe some groups"));
+        onFailure.accept(
+            KafkaErrorTranslator.describe(result.errorCode(), null, "describe some groups"));
       }
     }
     return descriptions;
@@ -99,11 +100,11 @@ final class KafkaGroupStore implements GroupStore {
       List<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<String> onFailure) {
-    List<CoordinatedGroup> coordinated =
+    List<GroupListingWithCoordinator> coordinated =
         groups.stream()
             .map(
                 group ->
-                    new CoordinatedGroup(
+                    new GroupListingWithCoordinator(
                         group.id(),
                         group.coordinatorId(),
                         group.type() == GroupType.SHARE ? "share" : "",
@@ -116,9 +117,11 @@ final class KafkaGroupStore implements GroupStore {
   @Override
   public Snapshot load(String id) {
     ListedGroup group = find(id);
-    GroupDescribeCalls.Result result =
-        kafka.send(group.coordinatorId(), GroupDescribeCalls.of(group.type(), List.of(id))).get(0);
-    KafkaErrors.check(result.errorCode(), null, "describe group " + id);
+    ConsumerGroupDescriber.Result result =
+        kafka
+            .send(group.coordinatorId(), ConsumerGroupDescriber.of(group.type(), List.of(id)))
+            .get(0);
+    KafkaErrorTranslator.check(result.errorCode(), null, "describe group " + id);
     Map<PartitionId, Position> offsets = new HashMap<>();
     forEachOffsets(
         List.of(group),
@@ -145,11 +148,11 @@ final class KafkaGroupStore implements GroupStore {
     // it is not the coordinator.
     short error =
         kafka
-            .sendToAnyBroker(GroupDescribeCalls.of(GroupType.CLASSIC, List.of(id)))
+            .sendToAnyBroker(ConsumerGroupDescriber.of(GroupType.CLASSIC, List.of(id)))
             .get(0)
             .errorCode();
     if (error == ErrorCode.GROUP_AUTHORIZATION_FAILED.code()) {
-      KafkaErrors.check(error, null, "describe group " + id);
+      KafkaErrorTranslator.check(error, null, "describe group " + id);
     }
     throw failures.isEmpty()
         ? ConsoleException.notFound(
@@ -174,7 +177,7 @@ final class KafkaGroupStore implements GroupStore {
     short error = Objects.requireNonNull(errors.get(first));
     rejectIfActive(group, error, "reset the offsets of");
     int applied = offsets.size() - errors.size();
-    KafkaErrors.check(
+    KafkaErrorTranslator.check(
         error,
         null,
         "reset the offset of "
@@ -230,7 +233,7 @@ final class KafkaGroupStore implements GroupStore {
                 new AlterShareGroupOffsets.Request(group.id(), topics),
                 AlterShareGroupOffsets.Response.class));
     rejectIfActive(group, response.errorCode(), "reset the offsets of");
-    KafkaErrors.check(
+    KafkaErrorTranslator.check(
         response.errorCode(), response.errorMessage(), "reset the offsets of group " + group.id());
     Map<PartitionId, Short> errors = new HashMap<>();
     for (AlterShareGroupOffsets.Response.Topic topic : response.responses()) {
@@ -255,7 +258,8 @@ final class KafkaGroupStore implements GroupStore {
             .results()
             .get(0);
     rejectIfActive(group, result.errorCode(), "delete");
-    KafkaErrors.check(result.errorCode(), result.errorMessage(), "delete group " + group.id());
+    KafkaErrorTranslator.check(
+        result.errorCode(), result.errorMessage(), "delete group " + group.id());
   }
 
   /** Recognizes the errors that mean that a member has joined since the group was described. */

@@ -7,7 +7,7 @@ import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,12 +19,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The offsets that a reset would set. Computing them changes nothing. */
 public record OffsetResetPreview(
-    @Description("The offsets can be set only while this is 0") int members,
-    @Description("The topics in which the group has offsets") List<String> topics,
+    @OpenApiDescription("The offsets can be set only while this is 0") int members,
+    @OpenApiDescription("The topics in which the group has offsets") List<String> topics,
     List<OffsetChange> changes,
-    @Description("What was left out or adjusted, and why") List<String> notes,
-    @Description("The value to send to POST /groups/{group}/offsets")
-        List<GroupActions.PartitionOffset> offsets) {
+    @OpenApiDescription("What was left out or adjusted, and why") List<String> notes,
+    @OpenApiDescription("The value to send to POST /groups/{group}/offsets")
+        List<ConsumerGroupAdminActions.PartitionOffset> offsets) {
 
   /**
    * Limits the partitions in one offset reset, so that the HTTP request that applies it does not
@@ -41,7 +41,7 @@ public record OffsetResetPreview(
       String topic, int partition, @Nullable Long currentOffset, long newOffset, long newLag) {}
 
   static OffsetResetPreview fetch(
-      GroupStores stores, ConsoleSession session, OffsetResetRequest input) {
+      GroupStoreFactory stores, ConsoleSession session, OffsetResetRequest input) {
     GroupStore.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
     List<String> notes = new ArrayList<>();
     List<OffsetChange> changes =
@@ -52,7 +52,10 @@ public record OffsetResetPreview(
         changes,
         notes,
         changes.stream()
-            .map(c -> new GroupActions.PartitionOffset(c.topic(), c.partition(), c.newOffset()))
+            .map(
+                c ->
+                    new ConsumerGroupAdminActions.PartitionOffset(
+                        c.topic(), c.partition(), c.newOffset()))
             .toList());
   }
 

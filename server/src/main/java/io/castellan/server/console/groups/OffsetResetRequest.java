@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.TimeParameter;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.common.OffsetTimestampParser;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -12,17 +12,19 @@ import org.jspecify.annotations.Nullable;
 
 /** Which offsets of a group to reset, and to what. */
 public record OffsetResetRequest(
-    @Description(GroupAddress.GROUP_DESCRIPTION) String group,
-    @Description(GroupAddress.STORAGE_DESCRIPTION) GroupAddress.@Nullable OffsetStorage storage,
-    @Description("Without it, the preview has no changes") @Nullable Target to,
-    @Description("For TIME: ISO 8601, in UTC unless it has an offset, or milliseconds since 1970")
+    @OpenApiDescription(ConsumerGroupUrlParameters.GROUP_DESCRIPTION) String group,
+    @OpenApiDescription(ConsumerGroupUrlParameters.STORAGE_DESCRIPTION)
+        ConsumerGroupUrlParameters.@Nullable OffsetStorage storage,
+    @OpenApiDescription("Without it, the preview has no changes") @Nullable Target to,
+    @OpenApiDescription(
+            "For TIME: ISO 8601, in UTC unless it has an offset, or milliseconds since 1970")
         @Nullable String time,
-    @Description("For OFFSET") @Nullable Long offset,
-    @Description("For SHIFT: the number of records to skip; negative to consume again")
+    @OpenApiDescription("For OFFSET") @Nullable Long offset,
+    @OpenApiDescription("For SHIFT: the number of records to skip; negative to consume again")
         @Nullable Long shiftBy,
-    @Description("The default is every partition in which the group has an offset")
+    @OpenApiDescription("The default is every partition in which the group has an offset")
         @Nullable String topic,
-    @Description("The default is all partitions of the topic") List<Integer> partitions) {
+    @OpenApiDescription("The default is all partitions of the topic") List<Integer> partitions) {
 
   /** What the offsets are reset to. */
   public enum Target {
@@ -39,7 +41,7 @@ public record OffsetResetRequest(
     if (topic == null && !partitions.isEmpty()) {
       throw ConsoleException.badRequest("Choose the topic that the partitions belong to.");
     } else if (to == Target.TIME) {
-      TimeParameter.parse(Objects.requireNonNullElse(time, ""));
+      OffsetTimestampParser.parse(Objects.requireNonNullElse(time, ""));
     } else if (to == Target.OFFSET && (offset == null || offset < 0)) {
       throw ConsoleException.badRequest("offset is required, and must be 0 or more.");
     } else if (to == Target.SHIFT && shiftBy == null) {
@@ -48,8 +50,8 @@ public record OffsetResetRequest(
   }
 
   /** Returns the address of the group. */
-  public GroupAddress address() {
-    return new GroupAddress(group, storage);
+  public ConsumerGroupUrlParameters address() {
+    return new ConsumerGroupUrlParameters(group, storage);
   }
 
   /**
@@ -63,6 +65,6 @@ public record OffsetResetRequest(
   }
 
   long timeMs() {
-    return TimeParameter.parse(Objects.requireNonNull(time));
+    return OffsetTimestampParser.parse(Objects.requireNonNull(time));
   }
 }

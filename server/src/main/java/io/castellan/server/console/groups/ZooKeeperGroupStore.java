@@ -104,7 +104,7 @@ final class ZooKeeperGroupStore implements GroupStore {
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<String> onFailure) {
     try {
-      for (List<ListedGroup> batch : Batches.of(groups, GROUPS_PER_BATCH)) {
+      for (List<ListedGroup> batch : ListSplitter.of(groups, GROUPS_PER_BATCH)) {
         Map<String, Map<PartitionId, String>> texts = readPartitions(batch, "offsets");
         batch.forEach(
             g -> onGroup.accept(g.id(), parseOffsets(texts.getOrDefault(g.id(), Map.of()))));
@@ -197,7 +197,7 @@ final class ZooKeeperGroupStore implements GroupStore {
           }
         });
     String operation = "reset the offsets of group " + group.id();
-    for (List<ZkMultiOperation> batch : Batches.of(writes, WRITES_PER_MULTI)) {
+    for (List<ZkMultiOperation> batch : ListSplitter.of(writes, WRITES_PER_MULTI)) {
       zooKeeper.multi(batch, operation);
       operation = "reset the remaining offsets of group " + group.id();
     }

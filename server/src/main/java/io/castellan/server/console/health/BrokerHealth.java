@@ -2,7 +2,7 @@ package io.castellan.server.console.health;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,12 +13,13 @@ import org.jspecify.annotations.Nullable;
 public record BrokerHealth(
     int id,
     Status status,
-    @Description("The advertised address; null while the broker is down") @Nullable String address,
+    @OpenApiDescription("The advertised address; null while the broker is down")
+        @Nullable String address,
     @Nullable String rack,
-    @Description("Why the broker is unreachable") @Nullable String failure,
-    @Description("Counts only the topics that the user may describe") int leaders,
-    @Description("Counts only the topics that the user may describe") int replicas,
-    @Description("Needs Describe on the cluster") List<LogDir> logDirs) {
+    @OpenApiDescription("Why the broker is unreachable") @Nullable String failure,
+    @OpenApiDescription("Counts only the topics that the user may describe") int leaders,
+    @OpenApiDescription("Counts only the topics that the user may describe") int replicas,
+    @OpenApiDescription("Needs Describe on the cluster") List<LogDir> logDirs) {
 
   /** Whether a broker serves clients. */
   public enum Status {

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.client.EnsembleMember;
 import io.castellan.server.console.client.EnsembleStatus;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record EnsembleHealth(
     Type type,
     boolean hasQuorum,
-    @Description("Empty for a KRaft quorum that has no leader") List<Member> members) {
+    @OpenApiDescription("Empty for a KRaft quorum that has no leader") List<Member> members) {
 
   /**
    * A voter counts as down if it has not fetched from the leader for this long. A healthy voter
@@ -38,7 +38,7 @@ public record EnsembleHealth(
       @Nullable Long id,
       @Nullable String address,
       EnsembleMember.Role role,
-      @Description("Why the member does not serve") @Nullable String failure) {
+      @OpenApiDescription("Why the member does not serve") @Nullable String failure) {
 
     /** Returns the member's id, or its address if the id is not known. */
     public String name() {

@@ -1,16 +1,16 @@
 package io.castellan.server.console.health;
 
-import static io.castellan.server.console.health.ProblemKind.GROWING_LAG;
-import static io.castellan.server.console.health.ProblemKind.HIGH_LAG;
+import static io.castellan.server.console.health.ClusterProblemKind.GROWING_LAG;
+import static io.castellan.server.console.health.ClusterProblemKind.HIGH_LAG;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.DescribePermissionChecker;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.ResourcePermissions;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.history.ClusterHistory;
-import io.castellan.server.console.history.ClusterSample;
-import io.castellan.server.console.history.LagGrowth;
+import io.castellan.server.console.history.ClusterMetricHistory;
+import io.castellan.server.console.history.ClusterMetricSample;
+import io.castellan.server.console.history.GrowingConsumerLag;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -33,9 +33,9 @@ final class GroupLagLookup {
   private static final long MAX_WINDOW_MS = Duration.ofMinutes(30).toMillis();
 
   private final ConsoleConfig config;
-  private final ClusterHistory history;
+  private final ClusterMetricHistory history;
 
-  GroupLagLookup(ConsoleConfig config, ClusterHistory history) {
+  GroupLagLookup(ConsoleConfig config, ClusterMetricHistory history) {
     this.config = config;
     this.history = history;
   }
@@ -46,42 +46,42 @@ final class GroupLagLookup {
    * @param metadata the topics that the user may describe
    */
   @Nullable List<SampledGroupLag> fetch(
-      KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedCheck> skipped) {
-    ClusterSample sample = history.latestSample();
+      KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedHealthCheck> skipped) {
+    ClusterMetricSample sample = history.latestSample();
     String unavailable = history.reasonUnavailable();
     if (sample == null) {
       String reason = Objects.requireNonNullElse(unavailable, "There is no current sample yet.");
-      skipped.add(new SkippedCheck("Lag", reason, HIGH_LAG, GROWING_LAG));
+      skipped.add(new SkippedHealthCheck("Lag", reason, HIGH_LAG, GROWING_LAG));
       return null;
     }
     Set<String> groups = sample.lags().keySet();
     if (Objects.requireNonNull(config.kafka()).restrictsAccess()) {
       try {
-        groups = ResourcePermissions.describableGroups(kafka, groups);
+        groups = DescribePermissionChecker.describableGroups(kafka, groups);
       } catch (ConsoleException e) {
-        skipped.add(new SkippedCheck("Lag", e.getMessage(), HIGH_LAG, GROWING_LAG));
+        skipped.add(new SkippedHealthCheck("Lag", e.getMessage(), HIGH_LAG, GROWING_LAG));
         return null;
       }
     }
     if (!sample.warnings().isEmpty()) {
       // The warnings are not shown, because they may name groups that this user may not see.
       skipped.add(
-          new SkippedCheck(
+          new SkippedHealthCheck(
               "The lag of some groups", "The last sample is incomplete.", HIGH_LAG, GROWING_LAG));
     }
     if (unavailable != null) {
-      skipped.add(new SkippedCheck("Growing lag", unavailable, GROWING_LAG));
+      skipped.add(new SkippedHealthCheck("Growing lag", unavailable, GROWING_LAG));
     }
     return lags(sample, groups, metadata);
   }
 
   private List<SampledGroupLag> lags(
-      ClusterSample sample, Set<String> groups, Metadata.Response metadata) {
+      ClusterMetricSample sample, Set<String> groups, Metadata.Response metadata) {
     Set<String> topics =
         metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
     long windowMs = Math.min(GROWTH_SAMPLES * config.history().intervalMs(), MAX_WINDOW_MS);
     Map<String, Long> growth = new HashMap<>();
-    for (LagGrowth growing : history.growingLags(Duration.ofMillis(windowMs))) {
+    for (GrowingConsumerLag growing : history.growingLags(Duration.ofMillis(windowMs))) {
       if (topics.contains(growing.topic())) {
         growth.merge(growing.group(), growing.toLag() - growing.fromLag(), Long::sum);
       }

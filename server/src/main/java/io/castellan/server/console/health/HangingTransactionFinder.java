@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.ConfigResource;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
@@ -69,7 +69,7 @@ final class HangingTransactionFinder {
       KafkaClusterClient kafka,
       Metadata.Response metadata,
       List<Integer> reachable,
-      List<SkippedCheck> skipped) {
+      List<SkippedHealthCheck> skipped) {
     Result result = cached;
     if (reachable.isEmpty() || reachable.size() < metadata.brokers().size()) {
       // The search needs every broker, because an unresponsive broker may be the coordinator of an
@@ -82,8 +82,9 @@ final class HangingTransactionFinder {
     if (result.gap() != null) {
       skipped.add(
           result.failed()
-              ? new SkippedCheck("Transactions", result.gap(), ProblemKind.HANGING_TRANSACTIONS)
-              : new SkippedCheck("Some transactions", result.gap()));
+              ? new SkippedHealthCheck(
+                  "Transactions", result.gap(), ClusterProblemKind.HANGING_TRANSACTIONS)
+              : new SkippedHealthCheck("Some transactions", result.gap()));
     }
     Set<String> visibleTopics =
         metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
@@ -187,7 +188,8 @@ final class HangingTransactionFinder {
           PartitionId id = new PartitionId(topic.name(), partition.partitionIndex());
           if (partition.errorCode() != 0) {
             onGap.accept(
-                KafkaErrors.describe(partition.errorCode(), null, "list the producers of " + id));
+                KafkaErrorTranslator.describe(
+                    partition.errorCode(), null, "list the producers of " + id));
           }
           for (DescribeProducers.Response.ProducerState producer : partition.activeProducers()) {
             if (producer.currentTxnStartOffset() >= 0
@@ -229,10 +231,11 @@ final class HangingTransactionFinder {
     for (int broker : brokers) {
       ListTransactions.Response listed =
           kafka.send(broker, KafkaCall.of(list, ListTransactions.Response.class));
-      KafkaErrors.check(listed.errorCode(), null, "list the transactions of broker " + broker);
+      KafkaErrorTranslator.check(
+          listed.errorCode(), null, "list the transactions of broker " + broker);
       for (DescribeTransactions.Response.TransactionState state : describe(kafka, broker, listed)) {
         if (state.errorCode() != ErrorCode.TRANSACTIONAL_ID_NOT_FOUND.code()) {
-          KafkaErrors.check(state.errorCode(), null, "describe a transaction");
+          KafkaErrorTranslator.check(state.errorCode(), null, "describe a transaction");
         }
         for (DescribeTransactions.Response.TopicData topic : state.topics()) {
           for (int index : topic.partitions()) {

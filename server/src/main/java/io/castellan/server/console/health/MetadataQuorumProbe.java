@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lane.Clock;
 import java.util.List;
@@ -74,7 +74,7 @@ final class MetadataQuorumProbe {
     if (error == ErrorCode.NOT_LEADER_OR_FOLLOWER || error == ErrorCode.REQUEST_TIMED_OUT) {
       return true;
     }
-    KafkaErrors.check(errorCode, message, "describe the metadata quorum");
+    KafkaErrorTranslator.check(errorCode, message, "describe the metadata quorum");
     return false;
   }
 }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrors;
+import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
@@ -29,7 +29,7 @@ final class MinIsrLookup {
    * is added to {@code skipped}.
    */
   static Map<String, Integer> fetch(
-      KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedCheck> skipped) {
+      KafkaClusterClient kafka, Metadata.Response metadata, List<SkippedHealthCheck> skipped) {
     List<DescribeConfigs.Request.Resource> resources =
         metadata.topics().stream()
             .filter(topic -> smallestIncompleteIsr(topic) < Integer.MAX_VALUE)
@@ -53,7 +53,7 @@ final class MinIsrLookup {
       for (DescribeConfigs.Response.Result result :
           kafka.sendToAnyBroker(KafkaCall.of(request, DescribeConfigs.Response.class)).results()) {
         if (result.errorCode() != 0) {
-          reason = KafkaErrors.describe(result.errorCode(), null, "describe their config");
+          reason = KafkaErrorTranslator.describe(result.errorCode(), null, "describe their config");
         }
         for (DescribeConfigs.Response.ResourceResult config : result.configs()) {
           if (config.name().equals(KEY) && config.value() != null) {
@@ -66,10 +66,10 @@ final class MinIsrLookup {
     }
     if (values.size() < resources.size()) {
       skipped.add(
-          new SkippedCheck(
+          new SkippedHealthCheck(
               KEY + " of " + DisplayFormat.count(resources.size() - values.size(), "topic"),
               reason,
-              ProblemKind.UNDER_MIN_ISR));
+              ClusterProblemKind.UNDER_MIN_ISR));
     }
     return values;
   }

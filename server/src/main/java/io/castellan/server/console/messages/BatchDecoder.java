@@ -14,8 +14,8 @@ import java.util.Deque;
 /** Decompresses the batches of one partition and copies the records that match a scan's filter. */
 final class BatchDecoder {
   private final int partition;
-  private final ScanOptions options;
-  private final ScanBudget budget;
+  private final TopicScanOptions options;
+  private final TopicScanBudget budget;
 
   /**
    * The matches of one batch, in the order of the scan.
@@ -24,7 +24,7 @@ final class BatchDecoder {
    */
   record Matches(Collection<ScannedRecord> records, boolean complete) {}
 
-  BatchDecoder(int partition, ScanOptions options, ScanBudget budget) {
+  BatchDecoder(int partition, TopicScanOptions options, TopicScanBudget budget) {
     this.partition = partition;
     this.options = options;
     this.budget = budget;
@@ -45,7 +45,7 @@ final class BatchDecoder {
     ByteBuf content = batch.content();
     if (content != null) {
       long expandedBytes = 0;
-      try (EntryReader reader = new EntryReader(ScanBudget.MAX_RECORD_BYTES)) {
+      try (EntryReader reader = new EntryReader(TopicScanBudget.MAX_RECORD_BYTES)) {
         Records entry = new Records().wrap(content);
         entry.next();
         entry.ensureValid();
@@ -63,17 +63,17 @@ final class BatchDecoder {
           }
           nextOffset = Math.max(nextOffset, offset + 1);
           expandedBytes += record.sizeInBytes();
-          if (expandedBytes > ScanBudget.MAX_SCANNED_BYTES) {
+          if (expandedBytes > TopicScanBudget.MAX_SCANNED_BYTES) {
             problem =
                 "The batch expands to more than the "
-                    + DisplayFormat.bytes((long) ScanBudget.MAX_SCANNED_BYTES)
+                    + DisplayFormat.bytes((long) TopicScanBudget.MAX_SCANNED_BYTES)
                     + " that the console reads. Use a Kafka consumer to read it.";
           }
         }
       } catch (InvalidRecordException e) {
         problem =
             "The batch has a record that expands to more than "
-                + DisplayFormat.bytes((long) ScanBudget.MAX_RECORD_BYTES)
+                + DisplayFormat.bytes((long) TopicScanBudget.MAX_RECORD_BYTES)
                 + ", or it is corrupt: "
                 + e.getMessage();
       }
@@ -115,13 +115,13 @@ final class BatchDecoder {
       if (options.newestFirst()) {
         records.addFirst(record);
         while (records.size() > maxRecords
-            || (records.size() > 1 && bytes > ScanBudget.MAX_RETAINED_BYTES)) {
+            || (records.size() > 1 && bytes > TopicScanBudget.MAX_RETAINED_BYTES)) {
           bytes -= records.removeLast().retainedBytes();
           complete = false;
         }
       } else {
         records.addLast(record);
-        complete = records.size() < maxRecords && bytes < ScanBudget.MAX_RETAINED_BYTES;
+        complete = records.size() < maxRecords && bytes < TopicScanBudget.MAX_RETAINED_BYTES;
       }
     }
 

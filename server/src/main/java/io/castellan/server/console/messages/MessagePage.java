@@ -1,19 +1,20 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.List;
 import java.util.Objects;
 
 /** The records that one request has found, with the first bytes of each key and value. */
 public record MessagePage(
-    List<Message> messages,
-    @Description("The maximum number of records in this response") int limit,
-    @Description("The number of partitions of the topic") int partitions,
-    @Description("Whether some partitions were not read yet, so that the order is approximate")
+    List<DisplayedRecord> messages,
+    @OpenApiDescription("The maximum number of records in this response") int limit,
+    @OpenApiDescription("The number of partitions of the topic") int partitions,
+    @OpenApiDescription(
+            "Whether some partitions were not read yet, so that the order is approximate")
         boolean approximateOrder,
-    ScanProgress progress,
-    @Description("Where the next request continues") String cursor,
+    TopicScanProgress progress,
+    @OpenApiDescription("Where the next request continues") String cursor,
     List<String> warnings) {
 
   private static final int DEFAULT_LIMIT = 50;
@@ -23,9 +24,10 @@ public record MessagePage(
   static MessagePage fetch(TopicReader reader, ConsoleSession session, MessageQuery query) {
     int limit = query.limitOr(DEFAULT_LIMIT, MAX_LIMIT);
     TopicReader.Step step = reader.read(session.kafka(), query, limit, PREVIEW_BYTES);
-    ContentView view = Objects.requireNonNullElse(query.view(), ContentView.AUTO);
+    KeyValueDisplayFormat view =
+        Objects.requireNonNullElse(query.view(), KeyValueDisplayFormat.AUTO);
     return new MessagePage(
-        step.scan().records().stream().map(record -> Message.of(record, view)).toList(),
+        step.scan().records().stream().map(record -> DisplayedRecord.of(record, view)).toList(),
         limit,
         step.partitionCount(),
         !step.scan().sawAllPartitions(),

@@ -1,9 +1,9 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.TimeParameter;
-import io.castellan.server.console.common.Urls;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
+import io.castellan.server.console.common.OffsetTimestampParser;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.time.Instant;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
@@ -17,19 +17,20 @@ import org.jspecify.annotations.Nullable;
 /** Which records of a topic to read. */
 public record MessageQuery(
     String topic,
-    @Description("The default is all partitions") @Nullable Integer partition,
-    @Description("The default is OFFSET or TIME if that parameter is given, and otherwise NEWEST")
+    @OpenApiDescription("The default is all partitions") @Nullable Integer partition,
+    @OpenApiDescription(
+            "The default is OFFSET or TIME if that parameter is given, and otherwise NEWEST")
         @Nullable Start from,
     @Nullable Long offset,
-    @Description("ISO 8601, in UTC unless it has an offset, or milliseconds since the epoch")
+    @OpenApiDescription("ISO 8601, in UTC unless it has an offset, or milliseconds since the epoch")
         @Nullable String time,
-    @Description("A substring of the key") @Nullable String key,
-    @Description("A substring of the value") @Nullable String value,
-    @Description("A substring of a header, written as name=value") @Nullable String header,
-    @Description("Include the records of aborted and open transactions") boolean uncommitted,
-    @Nullable ContentView view,
-    @Description("The maximum number of records in the response") @Nullable Integer limit,
-    @Description("From the previous response; repeat the other parameters with it")
+    @OpenApiDescription("A substring of the key") @Nullable String key,
+    @OpenApiDescription("A substring of the value") @Nullable String value,
+    @OpenApiDescription("A substring of a header, written as name=value") @Nullable String header,
+    @OpenApiDescription("Include the records of aborted and open transactions") boolean uncommitted,
+    @Nullable KeyValueDisplayFormat view,
+    @OpenApiDescription("The maximum number of records in the response") @Nullable Integer limit,
+    @OpenApiDescription("From the previous response; repeat the other parameters with it")
         @Nullable String cursor) {
 
   private static final int MAX_FILTER_CHARS = 200;
@@ -57,7 +58,7 @@ public record MessageQuery(
       throw ConsoleException.badRequest("offset must not be negative.");
     }
     if (time != null) {
-      TimeParameter.parse(time);
+      OffsetTimestampParser.parse(time);
     }
     if (Stream.of(key, value, header)
         .anyMatch(text -> text != null && text.length() > MAX_FILTER_CHARS)) {
@@ -100,13 +101,13 @@ public record MessageQuery(
     parameters.put("view", view == null ? null : view.name().toLowerCase(Locale.ROOT));
     String url = path;
     for (Map.Entry<String, @Nullable Object> parameter : parameters.entrySet()) {
-      url = Urls.withParameter(url, parameter.getKey(), parameter.getValue());
+      url = ConsoleUrlBuilder.withParameter(url, parameter.getKey(), parameter.getValue());
     }
     return url;
   }
 
   long timeMs() {
-    return TimeParameter.parse(Objects.requireNonNull(time));
+    return OffsetTimestampParser.parse(Objects.requireNonNull(time));
   }
 
   int limitOr(int defaultLimit, int maxLimit) {

@@ -20,9 +20,9 @@ final class PartitionScan {
   /** Enough for a batch of the default {@code message.max.bytes}. */
   private static final int MAX_FETCH_BYTES = (1 << 20) + RecordBatch.LOG_OVERHEAD;
 
-  private final PartitionRange range;
-  private final ScanOptions options;
-  private final ScanBudget budget;
+  private final PartitionOffsetRange range;
+  private final TopicScanOptions options;
+  private final TopicScanBudget budget;
   private final BatchDecoder decoder;
   private final Deque<ScannedRecord> buffer = new ArrayDeque<>();
 
@@ -44,7 +44,11 @@ final class PartitionScan {
   private boolean needsLargerFetch;
   private @Nullable String error;
 
-  PartitionScan(PartitionRange range, ScanOptions options, ScanBudget budget, int maxBuffered) {
+  PartitionScan(
+      PartitionOffsetRange range,
+      TopicScanOptions options,
+      TopicScanBudget budget,
+      int maxBuffered) {
     this.range = range;
     this.options = options;
     this.budget = budget;
@@ -60,7 +64,7 @@ final class PartitionScan {
     return buffer.isEmpty() && from < to && error == null;
   }
 
-  BatchSource.Read nextRead(int fairShareBytes) {
+  RecordBatchSource.Read nextRead(int fairShareBytes) {
     long offset = from;
     if (options.newestFirst()) {
       // A fetch must not cross the last stable offset, because the offsets below and above it are
@@ -70,7 +74,7 @@ final class PartitionScan {
       offset = to > shortFetchEnd ? Math.max(offset, shortFetchEnd) : offset;
     }
     int maxBytes = needsLargerFetch ? MAX_FETCH_BYTES : Math.min(fairShareBytes, MAX_FETCH_BYTES);
-    return new BatchSource.Read(
+    return new RecordBatchSource.Read(
         range.partition(), offset, maxBytes, offset < range.lastStableOffset());
   }
 
@@ -80,7 +84,7 @@ final class PartitionScan {
    * @param result null if the response had no room for this partition
    * @return whether the scan advanced or failed
    */
-  boolean accept(BatchSource.Read read, BatchSource.@Nullable Result result) {
+  boolean accept(RecordBatchSource.Read read, RecordBatchSource.@Nullable Result result) {
     if (result == null) {
       needsLargerFetch = true;
       return false;
@@ -102,7 +106,7 @@ final class PartitionScan {
     return decodedBatches > decodedBefore || from == to;
   }
 
-  private void readForward(BatchSource.Read read, List<FetchedBatch> batches) {
+  private void readForward(RecordBatchSource.Read read, List<FetchedBatch> batches) {
     if (batches.isEmpty()) {
       from = read.stable() ? Math.min(to, range.lastStableOffset()) : to;
     }
@@ -115,7 +119,7 @@ final class PartitionScan {
     }
   }
 
-  private void readBackward(BatchSource.Read read, List<FetchedBatch> batches) {
+  private void readBackward(RecordBatchSource.Read read, List<FetchedBatch> batches) {
     long reached = batches.isEmpty() ? to : batches.get(batches.size() - 1).lastOffset() + 1;
     if (reached < to) {
       shortFetchEnd = reached;
@@ -178,9 +182,9 @@ final class PartitionScan {
   }
 
   /** Returns the range that a later scan must read, which includes the buffered records. */
-  PartitionRange remaining() {
+  PartitionOffsetRange remaining() {
     long first = hasNext() && !options.newestFirst() ? peek().offset() : from;
     long end = hasNext() && options.newestFirst() ? peek().lastOffset() + 1 : to;
-    return new PartitionRange(range.partition(), first, end, range.lastStableOffset());
+    return new PartitionOffsetRange(range.partition(), first, end, range.lastStableOffset());
   }
 }

@@ -34,7 +34,7 @@ final class TopicReader {
   private static final int MAX_LIVE_BACKLOG = 1_000;
 
   private final Semaphore scans = new Semaphore(MAX_CONCURRENT_SCANS, true);
-  private final CursorCodec cursors = new CursorCodec();
+  private final MessagePageCursorCodec cursors = new MessagePageCursorCodec();
 
   /**
    * The result of one request to read a topic.
@@ -44,7 +44,7 @@ final class TopicReader {
   record Step(
       TopicScan scan,
       int partitionCount,
-      ScanProgress progress,
+      TopicScanProgress progress,
       String cursor,
       List<String> warnings) {}
 
@@ -57,7 +57,8 @@ final class TopicReader {
     boolean newestFirst =
         query.start() == MessageQuery.Start.NEWEST || (live && query.cursor() == null);
     Set<String> warnings = new LinkedHashSet<>(offsets.warnings());
-    List<PartitionRange> ranges = ranges(kafka, query, offsets, positions, newestFirst, warnings);
+    List<PartitionOffsetRange> ranges =
+        ranges(kafka, query, offsets, positions, newestFirst, warnings);
     long backlog = size(ranges);
     if (live && !newestFirst && !query.hasFilter() && backlog > MAX_LIVE_BACKLOG) {
       ranges = newestOf(ranges, limit);
@@ -69,10 +70,10 @@ final class TopicReader {
             kafka,
             offsets,
             ranges,
-            new ScanOptions(newestFirst, filter, query.uncommitted(), limit, maxFieldBytes));
+            new TopicScanOptions(newestFirst, filter, query.uncommitted(), limit, maxFieldBytes));
 
     boolean startsTail = live && newestFirst;
-    for (PartitionRange range : startsTail ? ranges : scan.remaining()) {
+    for (PartitionOffsetRange range : startsTail ? ranges : scan.remaining()) {
       positions.put(range.partition(), newestFirst ? range.to() : range.from());
     }
     Map<String, List<Integer>> partitionsByError = new TreeMap<>();
@@ -84,8 +85,8 @@ final class TopicReader {
         (error, partitions) -> warnings.add(TopicOffsets.describe(partitions, error)));
     long unstable =
         offsets.available().stream().mapToLong(b -> b.highWatermark() - b.lastStableOffset()).sum();
-    ScanProgress progress =
-        new ScanProgress(
+    TopicScanProgress progress =
+        new TopicScanProgress(
             size(ranges) - size(scan.remaining()),
             startsTail ? 0 : scan.remainingOffsets(),
             backlog - size(ranges),
@@ -115,8 +116,9 @@ final class TopicReader {
         scan(
             kafka,
             offsets,
-            List.of(new PartitionRange(partition, offset, offset + 1, bounds.lastStableOffset())),
-            new ScanOptions(false, RecordFilter.ALL, true, 1, maxFieldBytes));
+            List.of(
+                new PartitionOffsetRange(partition, offset, offset + 1, bounds.lastStableOffset())),
+            new TopicScanOptions(false, RecordFilter.ALL, true, 1, maxFieldBytes));
     String error = scan.errors().get(partition);
     if (error != null) {
       throw ConsoleException.unavailable(error);
@@ -131,8 +133,8 @@ final class TopicReader {
   private TopicScan scan(
       KafkaClusterClient kafka,
       TopicOffsets offsets,
-      List<PartitionRange> ranges,
-      ScanOptions options) {
+      List<PartitionOffsetRange> ranges,
+      TopicScanOptions options) {
     try {
       if (!scans.tryAcquire(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
         throw ConsoleException.unavailable(
@@ -144,10 +146,10 @@ final class TopicReader {
     }
     try {
       return TopicScan.run(
-          new LeaderBatchSource(kafka, offsets.selected()),
+          new LeaderRecordBatchFetcher(kafka, offsets.selected()),
           ranges,
           options,
-          new ScanBudget(System::nanoTime));
+          new TopicScanBudget(System::nanoTime));
     } finally {
       scans.release();
     }
@@ -157,7 +159,7 @@ final class TopicReader {
    * Returns the offset range that remains to be read in each partition. A partition without a
    * position in the paging cursor begins at the query's start position.
    */
-  private static List<PartitionRange> ranges(
+  private static List<PartitionOffsetRange> ranges(
       KafkaClusterClient kafka,
       MessageQuery query,
       TopicOffsets offsets,
@@ -172,7 +174,7 @@ final class TopicReader {
             ? PartitionOffsetLookup.fetch(
                 kafka, List.of(offsets.selected()), query.timeMs(), warnings::add)
             : Map.of();
-    List<PartitionRange> ranges = new ArrayList<>();
+    List<PartitionOffsetRange> ranges = new ArrayList<>();
     for (TopicOffsets.Bounds bounds : offsets.available()) {
       long start = bounds.logStartOffset();
       long end = query.uncommitted() ? bounds.highWatermark() : bounds.lastStableOffset();
@@ -188,9 +190,9 @@ final class TopicReader {
       long position = Math.max(start, positions.getOrDefault(bounds.partition(), initial));
       ranges.add(
           newestFirst
-              ? new PartitionRange(
+              ? new PartitionOffsetRange(
                   bounds.partition(), start, Math.min(position, end), bounds.lastStableOffset())
-              : new PartitionRange(
+              : new PartitionOffsetRange(
                   bounds.partition(),
                   position,
                   Math.max(position, end),
@@ -203,18 +205,18 @@ final class TopicReader {
    * Shortens each offset range to its newest offsets, so that all ranges together hold about {@code
    * count} offsets.
    */
-  private static List<PartitionRange> newestOf(List<PartitionRange> ranges, int count) {
+  private static List<PartitionOffsetRange> newestOf(List<PartitionOffsetRange> ranges, int count) {
     // Keep at least two offsets per partition, because the last offset may be a transaction marker.
     long each = Math.max(2, count / ranges.stream().filter(range -> range.size() > 0).count());
     return ranges.stream()
         .map(
             r ->
-                new PartitionRange(
+                new PartitionOffsetRange(
                     r.partition(), Math.max(r.from(), r.to() - each), r.to(), r.lastStableOffset()))
         .toList();
   }
 
-  private static long size(List<PartitionRange> ranges) {
-    return ranges.stream().mapToLong(PartitionRange::size).sum();
+  private static long size(List<PartitionOffsetRange> ranges) {
+    return ranges.stream().mapToLong(PartitionOffsetRange::size).sum();
   }
 }

@@ -9,7 +9,7 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * One step of reading a topic, limited by a {@code ScanBudget}. It merges the partitions by
+ * One step of reading a topic, limited by a {@code TopicScanBudget}. It merges the partitions by
  * timestamp and keeps the offset order within each partition.
  *
  * <p>Merging needs the next matching record of every partition. If the budget runs out first, the
@@ -22,7 +22,7 @@ import java.util.TreeMap;
  */
 record TopicScan(
     List<ScannedRecord> records,
-    List<PartitionRange> remaining,
+    List<PartitionOffsetRange> remaining,
     Map<Integer, String> errors,
     boolean sawAllPartitions) {
 
@@ -39,14 +39,17 @@ record TopicScan(
   private static final int MAX_ROUNDS_WITHOUT_PROGRESS = 200;
 
   static TopicScan run(
-      BatchSource source, List<PartitionRange> ranges, ScanOptions options, ScanBudget budget) {
+      RecordBatchSource source,
+      List<PartitionOffsetRange> ranges,
+      TopicScanOptions options,
+      TopicScanBudget budget) {
     long nonEmpty = Math.max(1, ranges.stream().filter(range -> range.size() > 0).count());
     int maxBuffered = (int) Math.min(options.limit(), Math.max(2, 2L * options.limit() / nonEmpty));
     List<PartitionScan> scans =
         ranges.stream()
             // Read the partitions with the most unread offsets first, because the scan may stop
             // before it reaches all partitions.
-            .sorted(Comparator.comparingLong(PartitionRange::size).reversed())
+            .sorted(Comparator.comparingLong(PartitionOffsetRange::size).reversed())
             .map(range -> new PartitionScan(range, options, budget, maxBuffered))
             .toList();
     Comparator<PartitionScan> oldestFirst =
@@ -101,15 +104,18 @@ record TopicScan(
    * made progress in this round or an earlier one.
    */
   private static boolean fetchRound(
-      BatchSource source, List<PartitionScan> waiting, ScanBudget budget, boolean advancedBefore) {
+      RecordBatchSource source,
+      List<PartitionScan> waiting,
+      TopicScanBudget budget,
+      boolean advancedBefore) {
     waiting.sort(Comparator.comparingInt(PartitionScan::completedFetches));
-    int fairShareBytes = Math.max(MIN_FETCH_BYTES, ScanBudget.FETCH_BYTES / waiting.size());
-    List<BatchSource.Read> reads =
+    int fairShareBytes = Math.max(MIN_FETCH_BYTES, TopicScanBudget.FETCH_BYTES / waiting.size());
+    List<RecordBatchSource.Read> reads =
         waiting.stream().map(scan -> scan.nextRead(fairShareBytes)).toList();
-    Map<Integer, BatchSource.Result> results = source.fetch(reads, budget);
+    Map<Integer, RecordBatchSource.Result> results = source.fetch(reads, budget);
     boolean advanced = advancedBefore;
     for (int i = 0; i < reads.size() && !(advanced && budget.isOutOfBytes()); i++) {
-      BatchSource.Read read = reads.get(i);
+      RecordBatchSource.Read read = reads.get(i);
       advanced |= waiting.get(i).accept(read, results.get(read.partition()));
     }
     return advanced;
@@ -119,7 +125,7 @@ record TopicScan(
   long remainingOffsets() {
     return remaining.stream()
         .filter(range -> !errors.containsKey(range.partition()))
-        .mapToLong(PartitionRange::size)
+        .mapToLong(PartitionOffsetRange::size)
         .sum();
   }
 }

@@ -3,11 +3,11 @@ package io.castellan.server.console.overview;
 import io.castellan.server.config.ConsoleAlertConfig;
 import io.castellan.server.console.alerts.Alert;
 import io.castellan.server.console.alerts.AlertMonitor;
-import io.castellan.server.console.health.ClusterSnapshot;
-import io.castellan.server.console.health.Problem;
-import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.ClusterHealthSnapshot;
+import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.ClusterProblemKind;
 import io.castellan.server.console.health.SampledGroupLag;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /** The current alerts and the alert rules, as far as one user may see them. */
 public record AlertSummary(
-    @Description("The oldest first") List<CurrentAlert> current,
-    @Description("Needs Describe on the cluster") @Nullable Rules rules) {
+    @OpenApiDescription("The oldest first") List<CurrentAlert> current,
+    @OpenApiDescription("Needs Describe on the cluster") @Nullable Rules rules) {
 
   /**
    * An alert as shown to a user. It omits topic names, because the problem was detected with the
@@ -26,22 +26,24 @@ public record AlertSummary(
    */
   public record CurrentAlert(
       String id,
-      ProblemKind kind,
+      ClusterProblemKind kind,
       String subject,
-      @Description("False while the problem has not lasted for the hold time") boolean firing,
-      @Description("When the problem was first seen, in milliseconds since the epoch")
+      @OpenApiDescription("False while the problem has not lasted for the hold time")
+          boolean firing,
+      @OpenApiDescription("When the problem was first seen, in milliseconds since the epoch")
           long sinceMs) {}
 
   /**
    * The configured alert rules and the status of webhook delivery. The webhook's URL is omitted.
    */
   public record Rules(
-      List<ProblemKind> kinds,
+      List<ClusterProblemKind> kinds,
       List<ConsoleAlertConfig.LagThreshold> lagThresholds,
       long holdMs,
-      @Description("The broker whose console sends the alerts; null if this console does")
+      @OpenApiDescription("The broker whose console sends the alerts; null if this console does")
           @Nullable Integer senderId,
-      @Description("Why the latest notification was dropped") @Nullable String deliveryFailure) {}
+      @OpenApiDescription("Why the latest notification was dropped")
+          @Nullable String deliveryFailure) {}
 
   /**
    * Returns the alerts and alert rules that a user is allowed to see.
@@ -52,9 +54,10 @@ public record AlertSummary(
   static AlertSummary of(
       AlertMonitor monitor,
       ConsoleAlertConfig config,
-      ClusterSnapshot snapshot,
-      List<Problem> problems) {
-    Set<String> visibleProblems = problems.stream().map(Problem::id).collect(Collectors.toSet());
+      ClusterHealthSnapshot snapshot,
+      List<ClusterProblem> problems) {
+    Set<String> visibleProblems =
+        problems.stream().map(ClusterProblem::id).collect(Collectors.toSet());
     List<SampledGroupLag> lags = snapshot.kafka() == null ? null : snapshot.kafka().lags();
     Set<String> visibleGroups =
         lags == null
@@ -62,7 +65,7 @@ public record AlertSummary(
             : lags.stream().map(SampledGroupLag::group).collect(Collectors.toSet());
     List<CurrentAlert> current = new ArrayList<>();
     for (Alert alert : monitor.alerts()) {
-      Problem problem = alert.problem();
+      ClusterProblem problem = alert.problem();
       boolean maySeeSubject =
           snapshot.mayDescribeCluster()
               && (!problem.kind().isPerGroup() || visibleGroups.contains(problem.subject()));
@@ -78,7 +81,9 @@ public record AlertSummary(
     return new AlertSummary(
         current,
         new Rules(
-            Arrays.stream(ProblemKind.values()).filter(k -> config.fires(k.configName())).toList(),
+            Arrays.stream(ClusterProblemKind.values())
+                .filter(k -> config.fires(k.configName()))
+                .toList(),
             config.lagThresholds(),
             config.holdMs(),
             monitor.otherSender(),

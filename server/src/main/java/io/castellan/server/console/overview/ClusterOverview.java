@@ -2,12 +2,12 @@ package io.castellan.server.console.overview;
 
 import static io.castellan.server.console.common.DisplayFormat.count;
 
-import io.castellan.server.console.health.ClusterSnapshot;
+import io.castellan.server.console.health.ClusterHealthSnapshot;
+import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.ClusterProblemKind;
 import io.castellan.server.console.health.EnsembleHealth;
-import io.castellan.server.console.health.Problem;
-import io.castellan.server.console.health.ProblemKind;
-import io.castellan.server.console.health.SkippedCheck;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.health.SkippedHealthCheck;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
@@ -17,15 +17,17 @@ import org.jspecify.annotations.Nullable;
 /** The cluster's health and its current problems, as far as one user may see them. */
 public record ClusterOverview(
     Status status,
-    @Description("The cluster's health in one sentence") String headline,
-    @Description("The most severe first; at most 5 of each kind") List<Problem> problems,
-    @Description("The number of problems, including those that are not listed") int problemCount,
-    List<SkippedCheck> notChecked,
-    @Description("Null if the console shows only ZooKeeper, or if Kafka is unreachable")
-        @Nullable KafkaSummary kafka,
-    @Description("Needs Describe on the cluster") @Nullable EnsembleHealth ensemble,
-    @Description("Null if no webhook is configured") @Nullable AlertSummary alerts,
-    @Description("Whether the console collects the history that its charts show")
+    @OpenApiDescription("The cluster's health in one sentence") String headline,
+    @OpenApiDescription("The most severe first; at most 5 of each kind")
+        List<ClusterProblem> problems,
+    @OpenApiDescription("The number of problems, including those that are not listed")
+        int problemCount,
+    List<SkippedHealthCheck> notChecked,
+    @OpenApiDescription("Null if the console shows only ZooKeeper, or if Kafka is unreachable")
+        @Nullable KafkaClusterSummary kafka,
+    @OpenApiDescription("Needs Describe on the cluster") @Nullable EnsembleHealth ensemble,
+    @OpenApiDescription("Null if no webhook is configured") @Nullable AlertSummary alerts,
+    @OpenApiDescription("Whether the console collects the history that its charts show")
         boolean hasHistory,
     boolean mayDescribeCluster) {
 
@@ -44,9 +46,9 @@ public record ClusterOverview(
   }
 
   static ClusterOverview of(
-      ClusterSnapshot snapshot,
-      List<Problem> problems,
-      @Nullable KafkaSummary kafka,
+      ClusterHealthSnapshot snapshot,
+      List<ClusterProblem> problems,
+      @Nullable KafkaClusterSummary kafka,
       @Nullable AlertSummary alerts,
       boolean hasHistory) {
     Status status = status(snapshot, problems);
@@ -70,16 +72,16 @@ public record ClusterOverview(
         snapshot.mayDescribeCluster());
   }
 
-  private static Status status(ClusterSnapshot snapshot, List<Problem> problems) {
+  private static Status status(ClusterHealthSnapshot snapshot, List<ClusterProblem> problems) {
     if (!problems.isEmpty()) {
-      boolean isCritical = problems.get(0).severity() == Problem.Severity.CRITICAL;
+      boolean isCritical = problems.get(0).severity() == ClusterProblem.Severity.CRITICAL;
       return isCritical ? Status.CRITICAL : Status.WARNING;
     }
     boolean seesAnything = snapshot.kafka() != null || snapshot.ensemble() != null;
     return seesAnything && snapshot.mayDescribeCluster() ? Status.HEALTHY : Status.UNKNOWN;
   }
 
-  private static String problemHeadline(List<Problem> problems) {
+  private static String problemHeadline(List<ClusterProblem> problems) {
     int others = problems.size() - 1;
     return problems.get(0).summary()
         + switch (others) {
@@ -90,7 +92,7 @@ public record ClusterOverview(
   }
 
   private static String healthyHeadline(
-      @Nullable KafkaSummary kafka, @Nullable EnsembleHealth ensemble) {
+      @Nullable KafkaClusterSummary kafka, @Nullable EnsembleHealth ensemble) {
     if (kafka == null) {
       int servers = ensemble == null ? 0 : ensemble.members().size();
       return "ZooKeeper is healthy: " + all(servers, "server") + " serving clients.";
@@ -114,10 +116,10 @@ public record ClusterOverview(
     };
   }
 
-  private static List<Problem> firstOfEachKind(List<Problem> problems) {
-    Map<ProblemKind, Integer> counts = new EnumMap<>(ProblemKind.class);
-    List<Problem> first = new ArrayList<>();
-    for (Problem problem : problems) {
+  private static List<ClusterProblem> firstOfEachKind(List<ClusterProblem> problems) {
+    Map<ClusterProblemKind, Integer> counts = new EnumMap<>(ClusterProblemKind.class);
+    List<ClusterProblem> first = new ArrayList<>();
+    for (ClusterProblem problem : problems) {
       if (counts.merge(problem.kind(), 1, Integer::sum) <= MAX_PROBLEMS_PER_KIND) {
         first.add(problem);
       }

@@ -23,7 +23,7 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
     }
   }
 
-  static TopicConfigs fetch(ConsoleSession session, TopicRoutes.TopicName input) {
+  static TopicConfigs fetch(ConsoleSession session, TopicConsoleRoutes.TopicName input) {
     return new TopicConfigs(ConfigResource.topic(input.topic()).describe(session.kafka()));
   }
 

@@ -9,7 +9,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -29,8 +29,9 @@ public record TopicDetails(
     @Nullable String id,
     boolean internal,
     PartitionHealth health,
-    @Description("End offsets minus start offsets; compacted topics hold fewer") long records,
-    @Description("The size of one replica of each partition; needs Describe on the cluster")
+    @OpenApiDescription("End offsets minus start offsets; compacted topics hold fewer")
+        long records,
+    @OpenApiDescription("The size of one replica of each partition; needs Describe on the cluster")
         @Nullable Long sizeBytes,
     ListPage<PartitionDetails> partitions,
     List<String> warnings) {

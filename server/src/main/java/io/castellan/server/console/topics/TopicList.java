@@ -8,7 +8,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -41,8 +41,8 @@ public record TopicList(ListPage<TopicSummary> topics, List<String> warnings) {
 
   /** Which topics to list. */
   public record Search(
-      @Description("Text that the name must contain, ignoring case") @Nullable String search,
-      @Description("Whether to include internal topics") boolean internal,
+      @OpenApiDescription("Text that the name must contain, ignoring case") @Nullable String search,
+      @OpenApiDescription("Whether to include internal topics") boolean internal,
       @Nullable SortKey sort,
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
@@ -54,9 +54,10 @@ public record TopicList(ListPage<TopicSummary> topics, List<String> warnings) {
       int partitions,
       int replicationFactor,
       PartitionHealth health,
-      @Description("End offsets minus start offsets; compacted topics hold fewer")
+      @OpenApiDescription("End offsets minus start offsets; compacted topics hold fewer")
           @Nullable Long records,
-      @Description("The size of one replica of each partition; needs Describe on the cluster")
+      @OpenApiDescription(
+              "The size of one replica of each partition; needs Describe on the cluster")
           @Nullable Long sizeBytes) {}
 
   static TopicList fetch(ConsoleSession session, Search input) {

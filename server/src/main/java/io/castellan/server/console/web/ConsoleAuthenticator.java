@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.config.ConsoleKafkaAccess;
+import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
@@ -30,8 +30,8 @@ public final class ConsoleAuthenticator implements AutoCloseable {
 
   private final SecureRandom random = new SecureRandom();
   private final Clock clock;
-  private final SessionStore sessions;
-  private final @Nullable ConsoleKafkaAccess access;
+  private final ConsoleSessionStore sessions;
+  private final @Nullable ConsoleKafkaConnectionConfig access;
   private final KafkaClientFactory clients;
   private final List<String> mechanisms;
 
@@ -65,15 +65,17 @@ public final class ConsoleAuthenticator implements AutoCloseable {
    * @param access null if the console has no Kafka cluster
    * @throws IOException if the credentials that all visitors share cannot be loaded
    */
-  public ConsoleAuthenticator(@Nullable ConsoleKafkaAccess access, KafkaClientFactory clients)
+  public ConsoleAuthenticator(
+      @Nullable ConsoleKafkaConnectionConfig access, KafkaClientFactory clients)
       throws IOException {
     this(access, clients, Clock.SYSTEM);
   }
 
-  ConsoleAuthenticator(@Nullable ConsoleKafkaAccess access, KafkaClientFactory clients, Clock clock)
+  ConsoleAuthenticator(
+      @Nullable ConsoleKafkaConnectionConfig access, KafkaClientFactory clients, Clock clock)
       throws IOException {
     this.clock = clock;
-    this.sessions = new SessionStore(clock);
+    this.sessions = new ConsoleSessionStore(clock);
     this.access = access;
     this.clients = clients;
     this.mechanisms = access == null ? List.of() : access.loginMechanisms();
@@ -177,7 +179,7 @@ public final class ConsoleAuthenticator implements AutoCloseable {
       KafkaClusterClient kafka =
           isToken == mechanism.equals(OAUTHBEARER) ? connect(mechanism, credentials) : null;
       if (kafka != null) {
-        String user = isToken ? TokenSubject.of(credentials.secret()) : credentials.user();
+        String user = isToken ? JwtUserNameReader.of(credentials.secret()) : credentials.user();
         log.info("Console login succeeded user={} mechanism={} client={}", user, mechanism, client);
         ConsoleSession session = new ConsoleSession(user, kafka, true, newSecret());
         session.setLastLogin(new AcceptedLogin(mechanism, clock.monotonicMs()));

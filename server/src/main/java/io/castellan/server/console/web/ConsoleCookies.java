@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.Urls;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,12 @@ final class ConsoleCookies {
   String setNotice(String text) {
     String shortened =
         text.length() > MAX_NOTICE_CHARS ? text.substring(0, MAX_NOTICE_CHARS) + "…" : text;
-    return noticeName + "=" + Urls.encode(shortened) + "; Max-Age=" + NOTICE_SECONDS + attributes;
+    return noticeName
+        + "="
+        + ConsoleUrlBuilder.encode(shortened)
+        + "; Max-Age="
+        + NOTICE_SECONDS
+        + attributes;
   }
 
   String clearNotice() {

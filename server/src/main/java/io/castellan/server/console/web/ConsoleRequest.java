@@ -76,7 +76,7 @@ final class ConsoleRequest {
   /** Returns the decoded segments of the path, without the API prefix. */
   List<String> segments() {
     String path = rawPath();
-    return Route.segments(
+    return ConsoleHttpRoute.segments(
             path.startsWith(API_PREFIX + "/") ? path.substring(API_PREFIX.length()) : path)
         .stream()
         .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))

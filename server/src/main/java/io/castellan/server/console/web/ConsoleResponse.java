@@ -52,7 +52,7 @@ final class ConsoleResponse {
         : html(303, "").header("Location", url);
   }
 
-  static ConsoleResponse download(Download file) {
+  static ConsoleResponse download(FileDownloadResponse file) {
     String name = file.fileName().replaceAll("[^A-Za-z0-9._-]", "_");
     return new ConsoleResponse(200, file.contentType(), file.content())
         .header("Content-Disposition", "attachment; filename=\"" + name + "\"");

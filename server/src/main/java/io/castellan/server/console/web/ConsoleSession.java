@@ -1,7 +1,7 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.client.ClusterAccess;
 import io.castellan.server.console.client.ClusterPermissions;
+import io.castellan.server.console.client.ConsoleConnectionContext;
 import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.ZooKeeperClient;
@@ -78,7 +78,7 @@ public final class ConsoleSession {
    * Runs a route's handler. The handler receives a copy of this session that is bound to the
    * current request.
    */
-  <I, O> O handle(ConsoleRequest current, RouteHandler<I, O> handler, I input) {
+  <I, O> O handle(ConsoleRequest current, ConsoleRouteHandler<I, O> handler, I input) {
     ConsoleSession view = new ConsoleSession(this, current);
     try {
       return handler.handle(view, input);
@@ -119,7 +119,7 @@ public final class ConsoleSession {
    * use. The object is closed with the session.
    *
    * <p>Visitors who have not logged in share one session. A visitor gets a private session by
-   * running an {@link ActionRoute#sessionOnly} action.
+   * running an {@link MutatingConsoleRoute#sessionOnly} action.
    */
   public <T extends AutoCloseable> T attachment(Class<T> type, Supplier<T> create) {
     synchronized (attachments) {
@@ -135,7 +135,7 @@ public final class ConsoleSession {
    * Returns whether the console is configured with a ZooKeeper address and this user is allowed to
    * call {@link #zooKeeper}.
    */
-  public boolean mayUseZooKeeper(ClusterAccess cluster) {
+  public boolean mayUseZooKeeper(ConsoleConnectionContext cluster) {
     return cluster.config().zooKeeper() != null && (!hasKafka() || clusterPermissions().alter());
   }
 
@@ -146,7 +146,7 @@ public final class ConsoleSession {
    * <p>If the console shows Kafka, the user needs Alter permission on the cluster. Kafka's znodes
    * are often open to anyone who reaches ZooKeeper, and they include Kafka's ACLs.
    */
-  public ZooKeeperClient zooKeeper(ClusterAccess cluster) {
+  public ZooKeeperClient zooKeeper(ConsoleConnectionContext cluster) {
     ZooKeeperSession session = zooKeeperSession(cluster);
     if (!mayUseZooKeeper(cluster)) {
       throw ConsoleException.forbidden(
@@ -166,7 +166,7 @@ public final class ConsoleSession {
    * Returns the members of the ZooKeeper ensemble and their roles. If the console shows Kafka, the
    * user needs Describe permission on the cluster.
    */
-  public EnsembleStatus ensembleStatus(ClusterAccess cluster) {
+  public EnsembleStatus ensembleStatus(ConsoleConnectionContext cluster) {
     ZooKeeperSession session = zooKeeperSession(cluster);
     if (hasKafka() && !clusterPermissions().describe()) {
       throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
@@ -174,7 +174,7 @@ public final class ConsoleSession {
     return EnsembleStatus.fetch(session);
   }
 
-  private ZooKeeperSession zooKeeperSession(ClusterAccess cluster) {
+  private ZooKeeperSession zooKeeperSession(ConsoleConnectionContext cluster) {
     return attachment(ZooKeeperSession.class, () -> new ZooKeeperSession(cluster, null));
   }
 

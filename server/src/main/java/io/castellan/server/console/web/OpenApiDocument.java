@@ -15,8 +15,8 @@ final class OpenApiDocument {
 
   private OpenApiDocument() {}
 
-  static String of(RouteTable routes) {
-    ObjectNode root = ConsoleJson.MAPPER.createObjectNode().put("openapi", "3.1.0");
+  static String of(ConsoleRouteTable routes) {
+    ObjectNode root = ConsoleJsonMapper.MAPPER.createObjectNode().put("openapi", "3.1.0");
     root.putObject("info")
         .put("title", "Castellan console API")
         .put("version", "1")
@@ -32,7 +32,7 @@ final class OpenApiDocument {
       security.addObject().putArray(scheme);
     }
     ObjectNode paths = root.putObject("paths");
-    for (Route<?> route : routes.all()) {
+    for (ConsoleHttpRoute<?> route : routes.all()) {
       if (route.isInApi()) {
         describe(
             route,
@@ -44,22 +44,22 @@ final class OpenApiDocument {
     return root.toPrettyString();
   }
 
-  private static void describe(Route<?> route, ObjectNode operation) {
+  private static void describe(ConsoleHttpRoute<?> route, ObjectNode operation) {
     operation.put("summary", route.summary());
-    JavaType input = ConsoleJson.MAPPER.constructType(route.inputType());
+    JavaType input = ConsoleJsonMapper.MAPPER.constructType(route.inputType());
     boolean hasBody = route.method().equals("POST") || route.method().equals("PUT");
     ArrayNode parameters = operation.putArray("parameters");
-    ObjectNode body = ConsoleJson.MAPPER.createObjectNode().put("type", "object");
+    ObjectNode body = ConsoleJsonMapper.MAPPER.createObjectNode().put("type", "object");
     for (RecordComponent component : route.inputType().getRecordComponents()) {
       boolean inPath = route.hasPathVariable(component.getName());
       if (hasBody && !inPath) {
-        addProperty(body, input, component, ParameterBinder.isRequired(component));
+        addProperty(body, input, component, HttpParameterBinder.isRequired(component));
       } else {
         parameters
             .addObject()
             .put("name", component.getName())
             .put("in", inPath ? "path" : "query")
-            .put("required", inPath || ParameterBinder.isRequired(component))
+            .put("required", inPath || HttpParameterBinder.isRequired(component))
             .set("schema", schema(input, component));
       }
     }
@@ -69,17 +69,17 @@ final class OpenApiDocument {
 
     ObjectNode responses = operation.putObject("responses");
     Class<?> output =
-        route instanceof QueryRoute<?, ?> query
+        route instanceof ReadOnlyConsoleRoute<?, ?> query
             ? query.outputType()
-            : ConsoleDispatcher.ActionResult.class;
-    if (output == Download.class) {
+            : ConsoleRequestDispatcher.ActionResult.class;
+    if (output == FileDownloadResponse.class) {
       responses.putObject("200").put("description", "A file");
     } else {
       setJsonContent(responses.putObject("200").put("description", "Success"), schema(output));
     }
     setJsonContent(
         responses.putObject("default").put("description", "A failure"),
-        schema(ConsoleDispatcher.ErrorResult.class));
+        schema(ConsoleRequestDispatcher.ErrorResult.class));
   }
 
   private static void setJsonContent(ObjectNode message, ObjectNode schema) {
@@ -89,7 +89,7 @@ final class OpenApiDocument {
   private static void addProperty(
       ObjectNode object, JavaType owner, RecordComponent component, boolean required) {
     ObjectNode schema = schema(owner, component);
-    if (ParameterBinder.isNullable(component)) {
+    if (HttpParameterBinder.isNullable(component)) {
       String type = schema.get("type").asText();
       schema.putArray("type").add(type).add("null");
       if (schema.has("enum")) {
@@ -105,19 +105,19 @@ final class OpenApiDocument {
   private static ObjectNode schema(JavaType owner, RecordComponent component) {
     ObjectNode schema =
         schema(
-            ConsoleJson.MAPPER
+            ConsoleJsonMapper.MAPPER
                 .getTypeFactory()
                 .resolveMemberType(component.getGenericType(), owner.getBindings()));
-    Description description = component.getAnnotation(Description.class);
+    OpenApiDescription description = component.getAnnotation(OpenApiDescription.class);
     return description == null ? schema : schema.put("description", description.value());
   }
 
   private static ObjectNode schema(Class<?> type) {
-    return schema(ConsoleJson.MAPPER.constructType(type));
+    return schema(ConsoleJsonMapper.MAPPER.constructType(type));
   }
 
   private static ObjectNode schema(JavaType type) {
-    ObjectNode schema = ConsoleJson.MAPPER.createObjectNode();
+    ObjectNode schema = ConsoleJsonMapper.MAPPER.createObjectNode();
     Class<?> raw = type.getRawClass();
     if (type.isCollectionLikeType() || type.isArrayType()) {
       schema.put("type", "array").set("items", schema(type.getContentType()));
@@ -126,7 +126,7 @@ final class OpenApiDocument {
     } else if (raw.isRecord()) {
       schema.put("type", "object");
       for (RecordComponent component : raw.getRecordComponents()) {
-        addProperty(schema, type, component, ParameterBinder.isRequired(component));
+        addProperty(schema, type, component, HttpParameterBinder.isRequired(component));
       }
     } else if (raw.isEnum()) {
       ArrayNode values = schema.put("type", "string").putArray("enum");

@@ -34,7 +34,7 @@ final class PageRenderer {
       Map<String, Object> values) {
     String notice = request.isFromHtmx() ? null : cookies.notice(request);
     Map<String, Object> parameters = new HashMap<>(values);
-    parameters.put("page", new PageContext(config, request, session, notice));
+    parameters.put("page", new ConsoleTemplateContext(config, request, session, notice));
     StringOutput output = new StringOutput();
     engine.render(template, parameters, output);
     ConsoleResponse response = ConsoleResponse.html(status, output.toString());

@@ -33,9 +33,9 @@ public record WatchList(
   /** One session's watch on one path. */
   public record Watch(String path, String session, String server) {}
 
-  static WatchList fetch(ZooKeeperClient zooKeeper, ZooKeeperListSearch search) {
+  static WatchList fetch(ZooKeeperClient zooKeeper, ZooKeeperListingQuery search) {
     List<EnsembleMember> members = new ArrayList<>(zooKeeper.ensembleStatus().members());
-    CommandOutputs wchs = CommandOutputs.fetch(zooKeeper, members, "wchs");
+    FourLetterWordResponses wchs = FourLetterWordResponses.fetch(zooKeeper, members, "wchs");
     Set<String> warnings = new LinkedHashSet<>(wchs.warnings());
     List<Summary> summaries = new ArrayList<>();
     wchs.byServer()
@@ -62,13 +62,13 @@ public record WatchList(
                 + " watches. They are not listed, because that would delay its clients.");
       }
     }
-    CommandOutputs wchp = CommandOutputs.fetch(zooKeeper, members, "wchp");
+    FourLetterWordResponses wchp = FourLetterWordResponses.fetch(zooKeeper, members, "wchp");
     warnings.addAll(wchp.warnings());
     List<Watch> watches = new ArrayList<>();
     wchp.byServer()
         .forEach(
             (server, output) ->
-                CommandOutputs.forEachIndentedLine(
+                FourLetterWordResponses.forEachIndentedLine(
                     output, (path, session) -> watches.add(new Watch(path, session, server))));
     return new WatchList(
         summaries,

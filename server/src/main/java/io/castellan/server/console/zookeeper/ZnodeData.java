@@ -3,7 +3,7 @@ package io.castellan.server.console.zookeeper;
 import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.message.GetData;
 import java.util.Base64;
@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The data of a znode, with Kafka's secrets masked. */
 public record ZnodeData(
-    @Description("Null unless the data is UTF-8 without control characters") @Nullable String text,
-    @Description("Null if the znode's data is null") @Nullable String base64,
-    @Description("Whether secrets were replaced with [hidden]") boolean masked) {
+    @OpenApiDescription("Null unless the data is UTF-8 without control characters")
+        @Nullable String text,
+    @OpenApiDescription("Null if the znode's data is null") @Nullable String base64,
+    @OpenApiDescription("Whether secrets were replaced with [hidden]") boolean masked) {
   private static final int MAX_BYTES = 2 << 20;
 
   /**
@@ -38,7 +39,9 @@ public record ZnodeData(
     byte[] shown = masked == null ? stored : masked;
     return new Versioned(
         new ZnodeData(
-            DataEncoding.asText(shown), DataEncoding.BASE64.encode(shown), masked != null),
+            ZnodeDataEncoding.asText(shown),
+            ZnodeDataEncoding.BASE64.encode(shown),
+            masked != null),
         response.stat());
   }
 

@@ -1,12 +1,12 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ChildSelection;
+import io.castellan.server.console.client.ZnodeChildPageCollector;
 import io.castellan.server.console.client.ZnodePaths;
 import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.web.Description;
+import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.message.GetAcl;
 import java.util.ArrayList;
@@ -38,11 +38,12 @@ public record ZnodeDetails(
 
   /** Which znode to show, and which of its children. */
   public record Selection(
-      @Description("The znode; / by default") @Nullable String path,
-      @Description("Lists only the children whose name contains this text") @Nullable String search,
-      @Description("Lists the children in descending order") boolean descending,
-      @Description("How the page shows the data; the API ignores it")
-          DataView.@Nullable Format format,
+      @OpenApiDescription("The znode; / by default") @Nullable String path,
+      @OpenApiDescription("Lists only the children whose name contains this text")
+          @Nullable String search,
+      @OpenApiDescription("Lists the children in descending order") boolean descending,
+      @OpenApiDescription("How the page shows the data; the API ignores it")
+          FormattedZnodeData.@Nullable Format format,
       @Nullable Integer page,
       @Nullable Integer pageSize) {
 
@@ -103,12 +104,12 @@ public record ZnodeDetails(
       ZooKeeperClient zooKeeper, Selection selection, int numChildren, int pageSize) {
     String path = selection.znode();
     long wanted = (long) pageSize * Math.max(1, Objects.requireNonNullElse(selection.page(), 1));
-    ChildSelection names =
-        new ChildSelection(
-            ZooKeeperListSearch.containing(selection.search()),
+    ZnodeChildPageCollector names =
+        new ZnodeChildPageCollector(
+            ZooKeeperListingQuery.containing(selection.search()),
             selection.descending()
-                ? ChildSelection.NAME_ORDER.reversed()
-                : ChildSelection.NAME_ORDER,
+                ? ZnodeChildPageCollector.NAME_ORDER.reversed()
+                : ZnodeChildPageCollector.NAME_ORDER,
             (int) Math.min(wanted, MAX_PAGED_CHILDREN));
     zooKeeper.selectChildren(path, numChildren, names);
     if (Math.min(wanted, names.matches()) > MAX_PAGED_CHILDREN) {

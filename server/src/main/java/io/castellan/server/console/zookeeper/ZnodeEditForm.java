@@ -9,7 +9,7 @@ import io.castellan.server.console.client.ZooKeeperClient;
  * @param canBeText whether an HTML text area can hold the data without altering it
  */
 public record ZnodeEditForm(
-    String path, int version, DataEncoding encoding, String data, boolean canBeText) {
+    String path, int version, ZnodeDataEncoding encoding, String data, boolean canBeText) {
 
   /** Which znode to edit, and whether to edit it as hex even if it is text. */
   public record Selection(String path, boolean hex) {}
@@ -17,13 +17,13 @@ public record ZnodeEditForm(
   static ZnodeEditForm fetch(ZooKeeperClient zooKeeper, Selection selection) {
     ZnodeData.Versioned read = ZnodeData.readUnmasked(zooKeeper, selection.path());
     byte[] bytes = read.data().bytes();
-    DataEncoding lossless = DataEncoding.forEditing(bytes);
-    DataEncoding encoding = selection.hex() ? DataEncoding.HEX : lossless;
+    ZnodeDataEncoding lossless = ZnodeDataEncoding.forEditing(bytes);
+    ZnodeDataEncoding encoding = selection.hex() ? ZnodeDataEncoding.HEX : lossless;
     return new ZnodeEditForm(
         selection.path(),
         read.stat().version(),
         encoding,
         encoding.encode(bytes),
-        lossless != DataEncoding.HEX);
+        lossless != ZnodeDataEncoding.HEX);
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.console.zookeeper;
 import io.castellan.server.console.client.ZnodePaths;
 import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.Urls;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +25,7 @@ public record ZnodePage(
     boolean denied) {
 
   static ZnodePage fetch(
-      ZooKeeperClient zooKeeper, KafkaZnodes kafka, ZnodeDetails.Selection selection) {
+      ZooKeeperClient zooKeeper, KafkaZnodeDetector kafka, ZnodeDetails.Selection selection) {
     String path = selection.znode();
     try {
       ZnodeDetails znode = ZnodeDetails.fetch(zooKeeper, selection);
@@ -41,7 +41,7 @@ public record ZnodePage(
 
   /** Returns the URL of a znode's page. */
   public static String url(String path) {
-    return Urls.withParameter("/zookeeper", "path", path.equals("/") ? null : path);
+    return ConsoleUrlBuilder.withParameter("/zookeeper", "path", path.equals("/") ? null : path);
   }
 
   /** Returns the paths of the nearest ancestors for the breadcrumb, the outermost first. */
@@ -57,6 +57,6 @@ public record ZnodePage(
 
   /** Returns whether ZooKeeper allows deleting this znode at all. */
   public boolean isDeletable() {
-    return !ZnodeActions.RESERVED_PATHS.contains(path);
+    return !ZnodeAdminActions.RESERVED_PATHS.contains(path);
   }
 }

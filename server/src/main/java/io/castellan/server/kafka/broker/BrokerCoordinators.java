@@ -25,9 +25,9 @@ import io.castellan.server.kafka.txn.rpc.TxnMarkerChannel;
 import io.castellan.server.kafka.txn.rpc.TxnPartitionVerificationMetrics;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import java.util.Map;
@@ -175,11 +175,12 @@ final class BrokerCoordinators implements AutoCloseable {
   void declareMetrics(MetricRegistry registry) {
     new GroupMetrics(lagCollector).declare(registry);
     MBeanType groupType = new MBeanType("kafka.server", "group-coordinator-metrics");
-    MetricSet<GroupCoordinatorCounters> groupSet = registry.forOne(groups.counts(), Labels.NONE);
+    MetricSet<GroupCoordinatorCounters> groupSet =
+        registry.forOne(groups.counts(), MetricLabels.NONE);
     declareLoadTimes(groupSet, groupType, groups.runtime());
     GroupCoordinatorCounters.declare(groupSet, groupType);
     declareLoadTimes(
-        registry.forOne(transactions, Labels.NONE),
+        registry.forOne(transactions, MetricLabels.NONE),
         new MBeanType("kafka.server", "transaction-coordinator-metrics"),
         transactions.runtime());
     addPartitionsMetrics.declareMetrics(registry);

@@ -11,8 +11,8 @@ import io.castellan.server.kafka.metrics.ControllerMetrics;
 import io.castellan.server.kafka.metrics.LinuxDiskIoMetrics;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.metrics.CastellanVersion;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import io.castellan.server.metrics.MetricsSnapshot;
@@ -150,7 +150,8 @@ final class BrokerMetricsPublisher implements MetricsSource {
     MBeanType type = new MBeanType("kafka.server", "app-info");
     MetricSet<String> info =
         registry.forOne(
-            CastellanVersion.TEXT, Labels.of("id", Integer.toString(metadataCache.brokerId())));
+            CastellanVersion.TEXT,
+            MetricLabels.of("id", Integer.toString(metadataCache.brokerId())));
     info.gauge(
         type.attribute("Version", "Castellan's version and commit").jmxOnly(), version -> version);
     info.gauge(

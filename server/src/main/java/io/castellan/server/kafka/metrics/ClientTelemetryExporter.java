@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricType;
 import io.castellan.server.metrics.MetricsSnapshot;
@@ -35,8 +35,8 @@ public final class ClientTelemetryExporter {
   private static List<MetricsSnapshot.Family> collect(ClientTelemetryManager telemetry) {
     // Samples are keyed by Prometheus metric name and label set to remove duplicates, because
     // different client names or labels can become equal once sanitized.
-    Map<String, Map<Labels, Double>> gauges = new TreeMap<>();
-    Map<String, Map<Labels, Double>> counters = new TreeMap<>();
+    Map<String, Map<MetricLabels, Double>> gauges = new TreeMap<>();
+    Map<String, Map<MetricLabels, Double>> counters = new TreeMap<>();
     telemetry.forEachSample(
         (id, name, labels, isCounter, value) -> {
           // A duplicate or reserved label would make Prometheus reject the whole scrape.
@@ -54,12 +54,12 @@ public final class ClientTelemetryExporter {
               .computeIfAbsent(
                   withClientPrefix(sanitize(name)) + (isCounter ? "_total" : ""),
                   n -> new LinkedHashMap<>())
-              .putIfAbsent(new Labels(namesAndValues), value);
+              .putIfAbsent(new MetricLabels(namesAndValues), value);
         });
     for (String name : counters.keySet()) {
       // A client's gauge "x.total" and counter "x" would both be exported as "x_total". Prometheus
       // allows only one type per metric name, so rename the gauge.
-      Map<Labels, Double> clashing = gauges.remove(name);
+      Map<MetricLabels, Double> clashing = gauges.remove(name);
       if (clashing != null) {
         clashing.forEach(
             gauges.computeIfAbsent(name + "_gauge", n -> new LinkedHashMap<>())::putIfAbsent);
@@ -72,7 +72,7 @@ public final class ClientTelemetryExporter {
   }
 
   private static MetricsSnapshot.Family family(
-      String name, MetricType type, Map<Labels, Double> values) {
+      String name, MetricType type, Map<MetricLabels, Double> values) {
     List<MetricsSnapshot.Sample> samples = new ArrayList<>();
     values.forEach((labels, value) -> samples.add(new MetricsSnapshot.Sample(labels, value)));
     return new MetricsSnapshot.Family(

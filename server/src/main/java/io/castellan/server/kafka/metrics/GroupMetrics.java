@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.metrics;
 
 import io.castellan.server.kafka.common.GroupLag;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.HashMap;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class GroupMetrics {
 
   /** A snapshot, with the sequence number of the refresh that produced it. */
   private record Refreshed(
-      long sequence, GroupMetricsSnapshot groups, Map<Labels, Long> lagByTopic) {}
+      long sequence, GroupMetricsSnapshot groups, Map<MetricLabels, Long> lagByTopic) {}
 
   private final GroupMetricsSnapshot.Source source;
   private final AtomicLong refreshCount = new AtomicLong();
@@ -45,7 +45,8 @@ public final class GroupMetrics {
         manager.metric("NumGroups", "Groups that this broker coordinates").jmxOnly(),
         () -> groups().groupCount());
     registry
-        .forEach(() -> groups().states().entrySet(), entry -> Labels.of("state", entry.getKey()))
+        .forEach(
+            () -> groups().states().entrySet(), entry -> MetricLabels.of("state", entry.getKey()))
         .gauge(
             MetricDescriptor.of(
                 "kafka_coordinator_group_groupmetadatamanager_numgroups",
@@ -103,12 +104,12 @@ public final class GroupMetrics {
     return latest().groups;
   }
 
-  private static Map<Labels, Long> lagByTopic(GroupMetricsSnapshot groups) {
-    Map<Labels, Long> sums = new HashMap<>();
+  private static Map<MetricLabels, Long> lagByTopic(GroupMetricsSnapshot groups) {
+    Map<MetricLabels, Long> sums = new HashMap<>();
     for (GroupLag lag : groups.lags()) {
       if (lag.isKnown()) {
         sums.merge(
-            Labels.NONE.with("group", lag.group()).with("topic", lag.partition().topic()),
+            MetricLabels.NONE.with("group", lag.group()).with("topic", lag.partition().topic()),
             lag.records(),
             Long::sum);
       }
@@ -116,8 +117,8 @@ public final class GroupMetrics {
     return sums;
   }
 
-  private static Labels labels(GroupLag lag) {
-    return Labels.of(
+  private static MetricLabels labels(GroupLag lag) {
+    return MetricLabels.of(
         "consumergroup", lag.group(),
         "topic", lag.partition().topic(),
         "partition", Integer.toString(lag.partition().partition()));

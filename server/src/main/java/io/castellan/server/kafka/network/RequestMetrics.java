@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
-import io.castellan.server.metrics.Distribution;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.ReadableHistogram;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.ArrayList;
 import java.util.List;
@@ -62,7 +62,7 @@ public final class RequestMetrics {
   }
 
   /** The requests that are reported under one value of the {@code request} label. */
-  private record RequestType(String name, List<Requests> parts) implements Distribution {
+  private record RequestType(String name, List<Requests> parts) implements ReadableHistogram {
     @Override
     public SummaryMetricSnapshot read() {
       return parts.stream()
@@ -81,7 +81,7 @@ public final class RequestMetrics {
     }
   }
 
-  private record Count(Labels labels, LongSupplier value) {}
+  private record Count(MetricLabels labels, LongSupplier value) {}
 
   RequestMetrics(ApiKey api) {
     this.api = api;
@@ -103,7 +103,7 @@ public final class RequestMetrics {
     MBeanType type = new MBeanType("kafka.network", "RequestMetrics");
     List<RequestType> requestTypes = apis.stream().flatMap(RequestMetrics::requestTypes).toList();
     registry
-        .forEach(() -> requestTypes, requestType -> Labels.of("request", requestType.name))
+        .forEach(() -> requestTypes, requestType -> MetricLabels.of("request", requestType.name))
         .histogram(
             type.metric(
                 "TotalTimeMs",
@@ -144,7 +144,8 @@ public final class RequestMetrics {
       if (count.getAsLong() > 0) {
         used.add(
             new Count(
-                Labels.of("request", type.name, "version", Integer.toString(version)), count));
+                MetricLabels.of("request", type.name, "version", Integer.toString(version)),
+                count));
       }
     }
     return used.stream();
@@ -157,7 +158,7 @@ public final class RequestMetrics {
         .map(
             entry ->
                 new Count(
-                    Labels.of("request", api.displayName(), "error", entry.getKey().name()),
+                    MetricLabels.of("request", api.displayName(), "error", entry.getKey().name()),
                     entry.getValue()::sum));
   }
 }

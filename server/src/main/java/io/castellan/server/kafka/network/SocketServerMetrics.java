@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.network;
 
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import java.util.Comparator;
@@ -116,7 +116,8 @@ public final class SocketServerMetrics {
     MBeanType type = new MBeanType("kafka.server", "socket-server-metrics");
     MetricSet<Processor> each =
         registry.forEach(
-            processors::values, p -> Labels.of("listener", p.listener, "networkProcessor", p.id));
+            processors::values,
+            p -> MetricLabels.of("listener", p.listener, "networkProcessor", p.id));
     each.gauge(type.attribute("connection-count", "Open connections"), Processor::openCount);
     each.counter(
         type.attribute("connection-creation-total", "Connections opened"), "", p -> p.opened.sum());
@@ -156,14 +157,14 @@ public final class SocketServerMetrics {
             Map.Entry::getValue);
   }
 
-  private Map<Labels, Integer> connectionsByListener() {
-    Map<Labels, Integer> sums = new HashMap<>();
+  private Map<MetricLabels, Integer> connectionsByListener() {
+    Map<MetricLabels, Integer> sums = new HashMap<>();
     connections.forEach((key, count) -> sums.merge(labels(key), count, Integer::sum));
     return sums;
   }
 
-  private static Labels labels(CountKey key) {
-    return Labels.of(
+  private static MetricLabels labels(CountKey key) {
+    return MetricLabels.of(
         "clientSoftwareName", key.software.name(),
         "clientSoftwareVersion", key.software.version(),
         "listener", key.processor.listener);

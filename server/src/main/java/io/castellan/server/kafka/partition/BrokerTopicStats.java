@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import java.util.Map;
@@ -42,7 +42,7 @@ public final class BrokerTopicStats {
     MetricSet<BrokerTopicMetrics> totalsAndTopics =
         registry.forEach(
             () -> Stream.concat(Stream.of(allTopics), topics.values().stream()).toList(),
-            metrics -> Labels.of("topic", metrics.topic()));
+            metrics -> MetricLabels.of("topic", metrics.topic()));
     for (BrokerTopicMetrics.Meter meter : BrokerTopicMetrics.Meter.values()) {
       MetricDescriptor descriptor = type.metric(meter.mbeanName, meter.help);
       if (meter.isPerTopic()) {

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import java.util.function.Predicate;
@@ -20,7 +20,7 @@ public final class HostedPartitionMetrics {
         registry.forEach(
             () -> partitions.all().toList(),
             partition ->
-                Labels.of(
+                MetricLabels.of(
                     "topic", partition.topicPartition().topic(),
                     "partition", Integer.toString(partition.topicPartition().partition())));
     declareLogs(each);

@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.log.dir.LogDirectory;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ public final class LogDirectoryMetrics {
   }
 
   /** Returns the label that identifies a log directory. */
-  public static Labels labels(Path directory) {
-    return Labels.of("logDirectory", directory.toAbsolutePath().toString());
+  public static MetricLabels labels(Path directory) {
+    return MetricLabels.of("logDirectory", directory.toAbsolutePath().toString());
   }
 }

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.quota;
 
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import java.util.ArrayList;
@@ -57,7 +57,7 @@ public final class ClientQuotaMetrics {
     clients.gauge(
         type.attribute("throttle-time", "Last throttle time in milliseconds"), Usage::throttleMs);
 
-    MetricSet<ClientQuotaManager> totals = registry.forOne(quotas, Labels.NONE);
+    MetricSet<ClientQuotaManager> totals = registry.forOne(quotas, MetricLabels.NONE);
     totals.gauge(
         type.attribute("queue-size", "Connections that this quota is throttling"),
         manager -> (double) manager.throttledCount(quotaType));
@@ -84,7 +84,7 @@ public final class ClientQuotaMetrics {
           return usages;
         },
         usage ->
-            Labels.of(
+            MetricLabels.of(
                 "user",
                 usage.entity.user(),
                 "client-id",

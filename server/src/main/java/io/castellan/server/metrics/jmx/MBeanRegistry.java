@@ -1,6 +1,6 @@
 package io.castellan.server.metrics.jmx;
 
-import io.castellan.server.lifecycle.EmbeddedMode;
+import io.castellan.server.lifecycle.EmbeddedServerFlag;
 import java.lang.management.ManagementFactory;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -24,10 +24,10 @@ public final class MBeanRegistry {
   /**
    * Returns whether an MBean server exists, created by the {@code com.sun.management.jmxremote}
    * agent, an attached client or a Java agent. The check is very cheap. Always false in {@link
-   * EmbeddedMode}, where the MBean names of several servers would collide.
+   * EmbeddedServerFlag}, where the MBean names of several servers would collide.
    */
   public static boolean isJmxActive() {
-    return !EmbeddedMode.isEnabled() && !MBeanServerFactory.findMBeanServer(null).isEmpty();
+    return !EmbeddedServerFlag.isEnabled() && !MBeanServerFactory.findMBeanServer(null).isEmpty();
   }
 
   /** Returns whether this registry has registered an MBean with this name. */

@@ -3,7 +3,7 @@ package io.castellan.server.metrics.jmx;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricSet;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
-import io.castellan.server.metrics.TimeShare;
+import io.castellan.server.metrics.ThreadTimeRatio;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -46,7 +46,7 @@ final class MetricAttributes {
       }
       case TIME_SHARE ->
           addMeter(
-              () -> ((TimeShare) value.get()).nanos(),
+              () -> ((ThreadTimeRatio) value.get()).nanos(),
               metric.unit(),
               "NANOSECONDS",
               NANOS_PER_SECOND);

@@ -1,6 +1,6 @@
 package io.castellan.server.metrics.jmx;
 
-import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricSet;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ final class MetricSetMBeans<E> {
    */
   private final Map<String, List<MetricSet.Metric<E>>> metricsByMBean = new LinkedHashMap<>();
 
-  private final Map<Labels, Registration> registrations = new HashMap<>();
+  private final Map<MetricLabels, Registration> registrations = new HashMap<>();
   private boolean updatedBefore;
 
   /**
@@ -60,7 +60,7 @@ final class MetricSetMBeans<E> {
     if (metricsByMBean.isEmpty()) {
       return;
     }
-    Map<Labels, E> current = set.entities();
+    Map<MetricLabels, E> current = set.entities();
     registrations
         .entrySet()
         .removeIf(
@@ -84,7 +84,7 @@ final class MetricSetMBeans<E> {
     registrations.values().forEach(entry -> entry.meters.forEach(meter -> meter.tick(nowNanos)));
   }
 
-  private Registration register(Labels labels, E entity, long nowNanos) {
+  private Registration register(MetricLabels labels, E entity, long nowNanos) {
     Registration registration = new Registration(entity);
     Function<LongSupplier, EwmaMeter> newMeter =
         count -> {

@@ -1,7 +1,7 @@
 package io.castellan.server.metrics.prometheus;
 
 import com.sun.management.UnixOperatingSystemMXBean;
-import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricLabels;
 import java.io.IOException;
 import java.lang.management.BufferPoolMXBean;
 import java.lang.management.GarbageCollectorMXBean;
@@ -41,8 +41,8 @@ final class JvmMetrics {
     addThreads(out);
     addProcess(out);
     RuntimeMXBean runtime = ManagementFactory.getRuntimeMXBean();
-    Labels version =
-        Labels.of(
+    MetricLabels version =
+        MetricLabels.of(
             "version", System.getProperty("java.runtime.version", "unknown"),
             "vendor", runtime.getVmVendor(),
             "runtime", System.getProperty("java.runtime.name", "unknown"));
@@ -51,20 +51,20 @@ final class JvmMetrics {
   }
 
   private static void addMemory(PrometheusFamilies out) {
-    Map<Labels, MemoryUsage> areas = new LinkedHashMap<>();
+    Map<MetricLabels, MemoryUsage> areas = new LinkedHashMap<>();
     var memory = ManagementFactory.getMemoryMXBean();
-    areas.put(Labels.of("area", "heap"), memory.getHeapMemoryUsage());
-    areas.put(Labels.of("area", "nonheap"), memory.getNonHeapMemoryUsage());
+    areas.put(MetricLabels.of("area", "heap"), memory.getHeapMemoryUsage());
+    areas.put(MetricLabels.of("area", "nonheap"), memory.getNonHeapMemoryUsage());
     addUsage(out, "jvm_memory", "a JVM memory area", areas);
-    Map<Labels, MemoryUsage> pools = new LinkedHashMap<>();
+    Map<MetricLabels, MemoryUsage> pools = new LinkedHashMap<>();
     for (MemoryPoolMXBean pool : ManagementFactory.getMemoryPoolMXBeans()) {
-      pools.put(Labels.of("pool", pool.getName()), pool.getUsage());
+      pools.put(MetricLabels.of("pool", pool.getName()), pool.getUsage());
     }
     addUsage(out, "jvm_memory_pool", "a JVM memory pool", pools);
   }
 
   private static void addUsage(
-      PrometheusFamilies out, String name, String subject, Map<Labels, MemoryUsage> usages) {
+      PrometheusFamilies out, String name, String subject, Map<MetricLabels, MemoryUsage> usages) {
     for (String pattern : List.of(name + "_bytes_%s", name + "_%s_bytes")) {
       addEach(
           out, pattern.formatted("used"), "Used bytes of " + subject, usages, MemoryUsage::getUsed);
@@ -93,16 +93,16 @@ final class JvmMetrics {
       PrometheusFamilies out,
       String name,
       String help,
-      Map<Labels, T> byLabel,
+      Map<MetricLabels, T> byLabel,
       ToLongFunction<T> value) {
     PrometheusFamilies.Family family = out.gauge(name, help);
     byLabel.forEach((labels, t) -> family.add(labels, (double) value.applyAsLong(t)));
   }
 
   private static void addBufferPools(PrometheusFamilies out) {
-    Map<Labels, BufferPoolMXBean> pools = new LinkedHashMap<>();
+    Map<MetricLabels, BufferPoolMXBean> pools = new LinkedHashMap<>();
     for (var pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
-      pools.put(Labels.of("pool", pool.getName()), pool);
+      pools.put(MetricLabels.of("pool", pool.getName()), pool);
     }
     String name = "jvm_buffer_pool_";
     addEach(
@@ -129,7 +129,7 @@ final class JvmMetrics {
     PrometheusFamilies.Family collections =
         out.summary("jvm_gc_collection_seconds", "Time spent in garbage collection, in seconds.");
     for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
-      Labels collector = Labels.of("gc", gc.getName());
+      MetricLabels collector = MetricLabels.of("gc", gc.getName());
       collections.add("_count", collector, (double) gc.getCollectionCount());
       collections.add("_sum", collector, gc.getCollectionTime() / MILLIS);
     }
@@ -188,7 +188,7 @@ final class JvmMetrics {
     }
     PrometheusFamilies.Family states =
         out.gauge("jvm_threads_state", "Current number of threads by state.");
-    byState.forEach((state, count) -> states.add(Labels.of("state", state.name()), count));
+    byState.forEach((state, count) -> states.add(MetricLabels.of("state", state.name()), count));
   }
 
   private static int length(long @Nullable [] ids) {
@@ -240,10 +240,10 @@ final class JvmMetrics {
   }
 
   private static void gauge(PrometheusFamilies out, String name, String help, double value) {
-    out.gauge(name, help).add(Labels.NONE, value);
+    out.gauge(name, help).add(MetricLabels.NONE, value);
   }
 
   private static void counter(PrometheusFamilies out, String name, String help, double value) {
-    out.counter(name, help).add(Labels.NONE, value);
+    out.counter(name, help).add(MetricLabels.NONE, value);
   }
 }

@@ -1,9 +1,9 @@
 package io.castellan.server.metrics.prometheus;
 
-import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
-import io.castellan.server.metrics.TimeShare;
+import io.castellan.server.metrics.ThreadTimeRatio;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +63,7 @@ final class PrometheusConverter {
       Object value = sample.value();
       target.add(
           sample.labels(),
-          value instanceof TimeShare share ? share.ratio() : ((Number) value).doubleValue());
+          value instanceof ThreadTimeRatio share ? share.ratio() : ((Number) value).doubleValue());
     }
   }
 
@@ -88,7 +88,7 @@ final class PrometheusConverter {
 
   private static void addMillis(
       PrometheusFamilies.Family target,
-      Labels labels,
+      MetricLabels labels,
       String quantile,
       SummaryMetricSnapshot micros) {
     target.add(

@@ -1,6 +1,6 @@
 package io.castellan.server.metrics.prometheus;
 
-import io.castellan.server.metrics.Labels;
+import io.castellan.server.metrics.MetricLabels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -19,12 +19,12 @@ final class PrometheusFamilies {
 
   /** The samples that share a {@code TYPE} line. */
   record Family(String name, String help, String type, List<PrometheusSample> samples) {
-    void add(Labels labels, double value) {
+    void add(MetricLabels labels, double value) {
       add("", labels, value);
     }
 
     /** Adds a sample whose name has a suffix, such as {@code _count}. */
-    void add(String suffix, Labels labels, double value) {
+    void add(String suffix, MetricLabels labels, double value) {
       samples.add(new PrometheusSample(suffix.isEmpty() ? name : name + suffix, labels, value));
     }
   }

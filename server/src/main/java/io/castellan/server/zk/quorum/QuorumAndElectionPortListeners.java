@@ -3,7 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ServerLine.Address;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.net.SharedPort;
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
 import io.castellan.server.zk.quorum.election.QuorumListenAddresses;
 import java.io.IOException;
@@ -67,7 +67,7 @@ final class QuorumAndElectionPortListeners {
   }
 
   /** Accepts all connections from a shared port, and binds none of its own. */
-  void acceptFrom(SharedPort shared) {
+  void acceptFrom(MultiplexedZooKeeperPort shared) {
     election.acceptFrom(shared);
     quorum.acceptFrom(shared);
   }

@@ -3,8 +3,8 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.net.SharedPort;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.pipeline.QuorumModeZabActionExecutor;
@@ -105,7 +105,7 @@ public final class QuorumPeer
   }
 
   /** Takes election and quorum connections from a shared port, in place of {@link #open}. */
-  public void acceptFrom(SharedPort port) {
+  public void acceptFrom(MultiplexedZooKeeperPort port) {
     listeners.acceptFrom(port);
   }
 

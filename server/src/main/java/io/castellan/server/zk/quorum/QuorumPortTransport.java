@@ -1,9 +1,9 @@
 package io.castellan.server.zk.quorum;
 
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
 import io.castellan.server.net.RebindableQuorumListener;
-import io.castellan.server.net.SharedPort;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -83,8 +83,8 @@ final class QuorumPortTransport implements AutoCloseable {
   }
 
   /** Accepts learners from a shared port, in place of a quorum port. */
-  void acceptFrom(SharedPort shared) {
-    port.acceptFrom(shared, SharedPort.Protocol.QUORUM);
+  void acceptFrom(MultiplexedZooKeeperPort shared) {
+    port.acceptFrom(shared, MultiplexedZooKeeperPort.Protocol.QUORUM);
   }
 
   /** Binds the observer master port to exactly these addresses. */

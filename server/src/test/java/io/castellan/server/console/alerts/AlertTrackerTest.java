@@ -1,7 +1,7 @@
 package io.castellan.server.console.alerts;
 
-import static io.castellan.server.console.health.ProblemKind.BROKER_DOWN;
-import static io.castellan.server.console.health.ProblemKind.HIGH_LAG;
+import static io.castellan.server.console.health.ClusterProblemKind.BROKER_DOWN;
+import static io.castellan.server.console.health.ClusterProblemKind.HIGH_LAG;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,15 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.health.BrokerHealth;
 import io.castellan.server.console.health.BrokerHealth.Status;
-import io.castellan.server.console.health.Problem;
-import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.ClusterProblemKind;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class AlertTrackerTest {
-  private static final List<Problem> DOWN = List.of(problem(BROKER_DOWN, "3"));
-  private static final List<Problem> NONE = List.of();
+  private static final List<ClusterProblem> DOWN = List.of(problem(BROKER_DOWN, "3"));
+  private static final List<ClusterProblem> NONE = List.of();
 
   private final AlertTracker tracker = new AlertTracker(60);
   private boolean isSender = true;
@@ -77,7 +77,7 @@ class AlertTrackerTest {
 
   @Test
   void manyConsumerLagAlertsDoNotSuppressBrokerDownAlert() {
-    List<Problem> problems = new ArrayList<>();
+    List<ClusterProblem> problems = new ArrayList<>();
     for (int i = 0; i < 1_000; i++) {
       problems.add(problem(HIGH_LAG, "group" + i));
     }
@@ -101,16 +101,24 @@ class AlertTrackerTest {
     assertNull(AlertMonitor.otherSender(List.of(), List.of(new HostPort("host3", 9092))));
   }
 
-  static Problem problem(ProblemKind kind, String subject) {
-    return new Problem(
-        kind, subject, Problem.Severity.WARNING, subject, "Impact.", "Remedy.", null, List.of(), 0);
+  static ClusterProblem problem(ClusterProblemKind kind, String subject) {
+    return new ClusterProblem(
+        kind,
+        subject,
+        ClusterProblem.Severity.WARNING,
+        subject,
+        "Impact.",
+        "Remedy.",
+        null,
+        List.of(),
+        0);
   }
 
   private static BrokerHealth broker(int id, Status status) {
     return new BrokerHealth(id, status, "host" + id + ":9092", null, null, 0, 0, List.of());
   }
 
-  private List<String> update(long nowMs, List<Problem> problems) {
+  private List<String> update(long nowMs, List<ClusterProblem> problems) {
     return tracker.update(problems, kind -> wasChecked, isSender, nowMs).stream()
         .map(
             change -> (change.resolved() ? "resolved " : "firing ") + change.alert().problem().id())

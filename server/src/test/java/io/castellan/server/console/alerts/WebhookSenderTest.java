@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.console.health.ProblemKind;
+import io.castellan.server.console.health.ClusterProblemKind;
 import java.io.IOException;
 import java.net.URI;
 import java.time.Duration;
@@ -115,7 +115,8 @@ class WebhookSenderTest {
   }
 
   private static AlertNotification notification(String group) {
-    Alert alert = new Alert(AlertTrackerTest.problem(ProblemKind.HIGH_LAG, group), 0, true, true);
+    Alert alert =
+        new Alert(AlertTrackerTest.problem(ClusterProblemKind.HIGH_LAG, group), 0, true, true);
     return AlertNotification.of(new AlertTracker.Transition(alert, false), "c1", 0);
   }
 }

@@ -179,7 +179,8 @@ class ReassignmentPlannerTest {
       List<Broker> brokers,
       Map<PartitionId, List<Integer>> assignment,
       Function<List<Integer>, List<Integer>> counted) {
-    Map<Integer, Integer> counts = ClusterAssignment.countByBroker(assignment.values(), counted);
+    Map<Integer, Integer> counts =
+        ClusterReplicaAssignment.countByBroker(assignment.values(), counted);
     return brokers.stream().map(broker -> counts.getOrDefault(broker.id(), 0)).toList();
   }
 

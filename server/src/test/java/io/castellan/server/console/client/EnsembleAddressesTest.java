@@ -2,7 +2,7 @@ package io.castellan.server.console.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.config.ConsoleZooKeeperAccess;
+import io.castellan.server.config.ConsoleZooKeeperConnectionConfig;
 import io.castellan.server.config.Membership;
 import org.junit.jupiter.api.Test;
 
@@ -33,7 +33,7 @@ class EnsembleAddressesTest {
   private static String addresses(String config, String connectString) {
     return EnsembleAddresses.of(
             Membership.parse(config).servers(),
-            ConsoleZooKeeperAccess.parse(connectString).servers())
+            ConsoleZooKeeperConnectionConfig.parse(connectString).servers())
         .toString();
   }
 }

@@ -46,10 +46,11 @@ class MessageFormattingTest {
   @Test
   void binaryDataIsDetectedButTruncatedTextIsNot() {
     assertEquals(
-        new Content(ContentView.HEX, "0041", 2, true, false), content(new byte[] {0, 'A'}, 10));
+        new FormattedKeyOrValue(KeyValueDisplayFormat.HEX, "0041", 2, true, false),
+        content(new byte[] {0, 'A'}, 10));
     assertTrue(content(new byte[] {'a', (byte) 0xc3}, 10).binary());
     assertEquals(
-        new Content(ContentView.TEXT, "a", 3, false, true),
+        new FormattedKeyOrValue(KeyValueDisplayFormat.TEXT, "a", 3, false, true),
         content("aé".getBytes(StandardCharsets.UTF_8), 2));
     assertEquals(
         "00000000  00 41" + " ".repeat(44) + ".A\n", content(new byte[] {0, 'A'}, 10).block());
@@ -58,9 +59,9 @@ class MessageFormattingTest {
   @Test
   void csvCellsThatLookLikeFormulasStayText() {
     for (String formula : List.of("=1+1", "+1", "-1", "@SUM(A1)", "\t1", "\r1", "  =1", "＝1")) {
-      assertEquals("\"'" + formula + "\"", ExportFormat.csvCell(formula));
+      assertEquals("\"'" + formula + "\"", MessageExportFormat.csvCell(formula));
     }
-    assertEquals("\"a\"\",=1\"", ExportFormat.csvCell("a\",=1"));
+    assertEquals("\"a\"\",=1\"", MessageExportFormat.csvCell("a\",=1"));
   }
 
   @Test
@@ -68,19 +69,22 @@ class MessageFormattingTest {
     Map<Integer, Long> positions = new HashMap<>();
     IntStream.range(0, 10_000)
         .forEach(partition -> positions.put(partition, 1_000_000L + partition));
-    CursorCodec codec = new CursorCodec();
+    MessagePageCursorCodec codec = new MessagePageCursorCodec();
 
     String cursor = codec.encode(positions);
 
     assertTrue(cursor.length() < 100);
     assertEquals(positions, codec.decode(cursor));
     assertEquals(
-        410, assertThrows(ConsoleException.class, () -> new CursorCodec().decode(cursor)).status());
+        410,
+        assertThrows(ConsoleException.class, () -> new MessagePageCursorCodec().decode(cursor))
+            .status());
   }
 
-  private static Content content(byte[] bytes, int maxBytes) {
+  private static FormattedKeyOrValue content(byte[] bytes, int maxBytes) {
     return Objects.requireNonNull(
-        Content.of(
-            ScannedRecord.Field.copyOf(Unpooled.wrappedBuffer(bytes), maxBytes), ContentView.AUTO));
+        FormattedKeyOrValue.of(
+            ScannedRecord.Field.copyOf(Unpooled.wrappedBuffer(bytes), maxBytes),
+            KeyValueDisplayFormat.AUTO));
   }
 }

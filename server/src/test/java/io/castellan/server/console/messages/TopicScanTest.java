@@ -110,8 +110,8 @@ class TopicScanTest {
     List<ScannedRecord> forward = readAll(options(false, 2), 0);
     assertEquals(LongStream.range(0, 18).boxed().toList(), offsets(forward));
     assertTrue(forward.stream().allMatch(record -> record.problem() == null));
-    assertNull(Message.of(forward.get(0), ContentView.AUTO).timestamp());
-    assertEquals(17L, Message.of(forward.get(17), ContentView.AUTO).timestamp());
+    assertNull(DisplayedRecord.of(forward.get(0), KeyValueDisplayFormat.AUTO).timestamp());
+    assertEquals(17L, DisplayedRecord.of(forward.get(17), KeyValueDisplayFormat.AUTO).timestamp());
     assertEquals(
         LongStream.range(0, 18).map(i -> 17 - i).boxed().toList(),
         offsets(readAll(options(true, 2), 0)));
@@ -121,12 +121,12 @@ class TopicScanTest {
   void scanReportsCorruptAndOversizedBatchesAndContinuesAfterThem() {
     ByteBuf corrupt = batch(0, 2, new byte[8], Compression.NONE);
     append(0, corrupt.setByte(corrupt.writerIndex() - 2, 1));
-    append(0, batch(2, 1, new byte[ScanBudget.MAX_RECORD_BYTES], Compression.ZSTD));
+    append(0, batch(2, 1, new byte[TopicScanBudget.MAX_RECORD_BYTES], Compression.ZSTD));
     append(0, batch(3, 100, new byte[1 << 20], Compression.ZSTD));
     append(0, batch(103, 1, new byte[] {'x'}, Compression.NONE));
 
     List<ScannedRecord> found =
-        readAll(new ScanOptions(false, new RecordFilter(null, "X", null), false, 50, 64), 0);
+        readAll(new TopicScanOptions(false, new RecordFilter(null, "X", null), false, 50, 64), 0);
 
     assertEquals(List.of(0L, 2L, 67L, 103L), offsets(found));
     assertEquals(
@@ -141,12 +141,15 @@ class TopicScanTest {
       append(0, batch(i, 1, new byte[1_000], Compression.NONE));
     }
     AtomicLong clock = new AtomicLong();
-    ScanOptions options =
-        new ScanOptions(false, new RecordFilter("absent", null, null), false, 50, 64);
+    TopicScanOptions options =
+        new TopicScanOptions(false, new RecordFilter("absent", null, null), false, 50, 64);
 
     TopicScan scan =
         TopicScan.run(
-            this::fetch, wholeLogs(), options, new ScanBudget(() -> clock.addAndGet(400_000_000)));
+            this::fetch,
+            wholeLogs(),
+            options,
+            new TopicScanBudget(() -> clock.addAndGet(400_000_000)));
 
     assertEquals(3, fetches);
     assertEquals(100 - 3 * 4, scan.remainingOffsets());
@@ -162,15 +165,18 @@ class TopicScanTest {
     }
   }
 
-  private List<ScannedRecord> readAll(ScanOptions options, long nanosPerCall) {
+  private List<ScannedRecord> readAll(TopicScanOptions options, long nanosPerCall) {
     AtomicLong clock = new AtomicLong();
     List<ScannedRecord> records = new ArrayList<>();
-    List<PartitionRange> ranges = wholeLogs();
+    List<PartitionOffsetRange> ranges = wholeLogs();
     TopicScan scan;
     do {
       scan =
           TopicScan.run(
-              this::fetch, ranges, options, new ScanBudget(() -> clock.addAndGet(nanosPerCall)));
+              this::fetch,
+              ranges,
+              options,
+              new TopicScanBudget(() -> clock.addAndGet(nanosPerCall)));
       assertTrue(scan.records().size() <= options.limit());
       records.addAll(scan.records());
       ranges = scan.remaining();
@@ -182,11 +188,12 @@ class TopicScanTest {
    * Simulates a size-limited fetch: returns about 4 KB for each of the first two requested
    * partitions, and nothing for the others.
    */
-  private Map<Integer, BatchSource.Result> fetch(List<BatchSource.Read> reads, ScanBudget budget) {
+  private Map<Integer, RecordBatchSource.Result> fetch(
+      List<RecordBatchSource.Read> reads, TopicScanBudget budget) {
     fetches++;
     assertTrue(fetches < 100_000, "the scan does not advance");
-    Map<Integer, BatchSource.Result> results = new HashMap<>();
-    for (BatchSource.Read read : reads.subList(0, Math.min(2, reads.size()))) {
+    Map<Integer, RecordBatchSource.Result> results = new HashMap<>();
+    for (RecordBatchSource.Read read : reads.subList(0, Math.min(2, reads.size()))) {
       ByteBuf response = Unpooled.buffer();
       for (ByteBuf batch : logs.getOrDefault(read.partition(), List.of())) {
         if (lastOffset(batch) >= read.offset() && response.readableBytes() < 4_000) {
@@ -196,17 +203,18 @@ class TopicScanTest {
       budget.addScanned(response.readableBytes());
       results.put(
           read.partition(),
-          new BatchSource.Result(FetchedBatch.split(response, read.offset(), List.of()), null));
+          new RecordBatchSource.Result(
+              FetchedBatch.split(response, read.offset(), List.of()), null));
     }
     return results;
   }
 
-  private List<PartitionRange> wholeLogs() {
-    List<PartitionRange> ranges = new ArrayList<>();
+  private List<PartitionOffsetRange> wholeLogs() {
+    List<PartitionOffsetRange> ranges = new ArrayList<>();
     logs.forEach(
         (partition, log) -> {
           long end = lastOffset(log.get(log.size() - 1)) + 1;
-          ranges.add(new PartitionRange(partition, 0, end, end));
+          ranges.add(new PartitionOffsetRange(partition, 0, end, end));
         });
     return ranges;
   }
@@ -231,8 +239,8 @@ class TopicScanTest {
     return out;
   }
 
-  private static ScanOptions options(boolean newestFirst, int limit) {
-    return new ScanOptions(newestFirst, RecordFilter.ALL, false, limit, 64);
+  private static TopicScanOptions options(boolean newestFirst, int limit) {
+    return new TopicScanOptions(newestFirst, RecordFilter.ALL, false, limit, 64);
   }
 
   private static List<Long> offsets(List<ScannedRecord> records) {

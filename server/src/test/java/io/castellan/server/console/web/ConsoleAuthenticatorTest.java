@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.castellan.server.config.ConsoleKafkaAccess;
+import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.console.ConsoleHttpClient;
-import io.castellan.server.console.NodeWithConsole;
+import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lane.ManualClock;
@@ -35,7 +35,7 @@ class ConsoleAuthenticatorTest {
       throws Exception {
     String header =
         "Basic " + Base64.getEncoder().encodeToString("carol:old".getBytes(StandardCharsets.UTF_8));
-    try (NodeWithConsole node = NodeWithConsole.secured(directory, Map.of());
+    try (WebConsoleTestNode node = WebConsoleTestNode.secured(directory, Map.of());
         NettyTransport transport = NettyTransport.open("console-test", 1);
         ConsoleAuthenticator authenticator = authenticator(node, transport)) {
       setPassword(node, "old");
@@ -54,17 +54,17 @@ class ConsoleAuthenticatorTest {
     }
   }
 
-  private ConsoleAuthenticator authenticator(NodeWithConsole node, NettyTransport transport)
+  private ConsoleAuthenticator authenticator(WebConsoleTestNode node, NettyTransport transport)
       throws Exception {
     List<HostPort> servers = List.of(HostPort.parse("bootstrap", node.bootstrapServers(), 0));
-    ConsoleKafkaAccess access =
-        new ConsoleKafkaAccess(
+    ConsoleKafkaConnectionConfig access =
+        new ConsoleKafkaConnectionConfig(
             null, servers, KafkaClientSecurityConfig.NONE, List.of("SCRAM-SHA-256"), null, true);
     return new ConsoleAuthenticator(
         access, new KafkaClientFactory(transport, () -> servers), clock);
   }
 
-  private static void setPassword(NodeWithConsole node, String password) throws Exception {
+  private static void setPassword(WebConsoleTestNode node, String password) throws Exception {
     try (Admin admin = node.admin()) {
       ScramCredentialInfo info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
       admin

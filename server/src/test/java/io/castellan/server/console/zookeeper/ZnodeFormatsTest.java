@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.zookeeper.DataView.Format;
+import io.castellan.server.console.zookeeper.FormattedZnodeData.Format;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;
 import java.util.List;
@@ -46,12 +46,13 @@ class ZnodeFormatsTest {
 
   @Test
   void dataIsEditedAsHexIfHtmlTextAreaWouldAlterIt() {
-    assertEquals(DataEncoding.TEXT_LF, DataEncoding.forEditing("\nä\n".getBytes(UTF_8)));
-    assertEquals(DataEncoding.TEXT_CRLF, DataEncoding.forEditing("a\r\nb".getBytes(UTF_8)));
+    assertEquals(ZnodeDataEncoding.TEXT_LF, ZnodeDataEncoding.forEditing("\nä\n".getBytes(UTF_8)));
+    assertEquals(
+        ZnodeDataEncoding.TEXT_CRLF, ZnodeDataEncoding.forEditing("a\r\nb".getBytes(UTF_8)));
     for (String text : List.of("a\r\nb\n", "a\rb", "a\0")) {
-      assertEquals(DataEncoding.HEX, DataEncoding.forEditing(text.getBytes(UTF_8)), text);
+      assertEquals(ZnodeDataEncoding.HEX, ZnodeDataEncoding.forEditing(text.getBytes(UTF_8)), text);
     }
-    assertEquals(DataEncoding.HEX, DataEncoding.forEditing(new byte[] {(byte) 0xe4}));
+    assertEquals(ZnodeDataEncoding.HEX, ZnodeDataEncoding.forEditing(new byte[] {(byte) 0xe4}));
   }
 
   @Test
@@ -81,9 +82,9 @@ class ZnodeFormatsTest {
     assertFalse(failure.getMessage().contains("hunter2"));
   }
 
-  private static DataView view(String text) {
-    return DataView.of(
-        new ZnodeData(text, DataEncoding.BASE64.encode(text.getBytes(UTF_8)), false), null);
+  private static FormattedZnodeData view(String text) {
+    return FormattedZnodeData.of(
+        new ZnodeData(text, ZnodeDataEncoding.BASE64.encode(text.getBytes(UTF_8)), false), null);
   }
 
   /**

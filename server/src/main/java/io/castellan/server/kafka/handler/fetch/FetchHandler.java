@@ -12,8 +12,8 @@ import io.castellan.server.kafka.partition.HostedPartitionHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import io.netty.util.concurrent.EventExecutor;
@@ -134,7 +134,8 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
                 () -> registry.all().mapToInt(HostedPartitionHandle::delayedProduceCount).sum());
     MBeanType purgatory = new MBeanType("kafka.server", "DelayedOperationPurgatory");
     MetricSet<String> operations =
-        metrics.forEach(delayed::keySet, operation -> Labels.of("delayedOperation", operation));
+        metrics.forEach(
+            delayed::keySet, operation -> MetricLabels.of("delayedOperation", operation));
     for (String name : List.of("PurgatorySize", "NumDelayedOperations")) {
       operations.gauge(
           purgatory.metric(

@@ -6,9 +6,9 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.ReplicaFetcherPartitionProxy;
 import io.castellan.server.kafka.partition.ReplicaFetcherService;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.metrics.Labels;
 import io.castellan.server.metrics.MBeanType;
 import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.MetricSet;
 import io.netty.channel.EventLoop;
@@ -111,7 +111,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   public void declareMetrics(MetricRegistry registry, HostedPartitionRegistry partitions) {
     MBeanType type = new MBeanType("kafka.server", "ReplicaFetcherManager");
     MetricSet<HostedPartitionRegistry> manager =
-        registry.forOne(partitions, Labels.of("clientId", "Replica"));
+        registry.forOne(partitions, MetricLabels.of("clientId", "Replica"));
     String maxLagHelp = "Largest lag in records of a follower on this broker";
     Supplier<Long> maxLag =
         () -> partitions.all().mapToLong(HostedPartitionHandle::lag).max().orElse(0);
@@ -136,10 +136,10 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
             HostedPartitionHandle::lag);
   }
 
-  private Labels followerLabels(HostedPartitionHandle follower) {
+  private MetricLabels followerLabels(HostedPartitionHandle follower) {
     TopicPartition partition = follower.topicPartition();
     Key fetcher = key(partition, follower.role().leader());
-    return Labels.of(
+    return MetricLabels.of(
         "clientId", "ReplicaFetcherThread-" + fetcher.index + "-" + fetcher.leader,
         "topic", partition.topic(),
         "partition", Integer.toString(partition.partition()));

@@ -3,10 +3,10 @@ package io.castellan.server.zk.quorum.election;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
 import io.castellan.server.net.RebindableQuorumListener;
-import io.castellan.server.net.SharedPort;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.netty.bootstrap.Bootstrap;
@@ -123,8 +123,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   }
 
   /** Accepts election connections from a shared port, in place of an election port. */
-  public void acceptFrom(SharedPort shared) {
-    port.acceptFrom(shared, SharedPort.Protocol.ELECTION);
+  public void acceptFrom(MultiplexedZooKeeperPort shared) {
+    port.acceptFrom(shared, MultiplexedZooKeeperPort.Protocol.ELECTION);
   }
 
   private static void pause() throws IOException {

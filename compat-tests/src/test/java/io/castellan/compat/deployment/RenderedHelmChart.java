@@ -1,0 +1,83 @@
+package io.castellan.compat.deployment;
+
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.libraries.ExternalProgramRunner;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The manifests that {@code helm template} prints for the release "castellan" in "streams". */
+record RenderedHelmChart(List<YamlNode> manifests) {
+  static final Path DIRECTORY = CastellanProcessLauncher.home().resolve("config/helm/castellan");
+
+  private static final Pattern VARIABLE_REFERENCE = Pattern.compile("\\$\\$|\\$\\((\\w+)\\)");
+
+  static void assumeHelmIsInstalled() {
+    ExternalProgramRunner.assumeInstalled(
+        ExternalCommand.of("helm", "version").succeeds(), "helm is not installed");
+  }
+
+  /** Returns the command that renders the chart with the given contents of a values file. */
+  static ExternalCommand template(String values) {
+    return ExternalCommand.of("helm", "template", "castellan", DIRECTORY.toString())
+        .with("--namespace", "streams", "--values", "-")
+        .withInput(values);
+  }
+
+  static RenderedHelmChart of(String values) {
+    return new RenderedHelmChart(YamlNode.parseAll(template(values).output()));
+  }
+
+  List<YamlNode> all(String kind) {
+    return manifests.stream().filter(m -> m.exists() && m.get("kind").text().equals(kind)).toList();
+  }
+
+  YamlNode named(String kind, String name) {
+    return all(kind).stream()
+        .filter(manifest -> manifest.get("metadata", "name").text().equals(name))
+        .findFirst()
+        .orElseThrow(() -> new AssertionError("The chart has no " + kind + " " + name));
+  }
+
+  YamlNode statefulSetSpec() {
+    return named("StatefulSet", "castellan").get("spec");
+  }
+
+  YamlNode podSpec() {
+    return statefulSetSpec().get("template", "spec");
+  }
+
+  YamlNode container() {
+    return podSpec().get("containers").items().get(0);
+  }
+
+  /** Returns a pod's variables, with field references and {@code $(NAME)} resolved. */
+  Map<String, String> environment(String podName, String nodeAddress) {
+    Map<String, String> fields = Map.of("metadata.name", podName, "status.hostIP", nodeAddress);
+    Map<String, String> environment = new LinkedHashMap<>();
+    for (YamlNode variable : container().get("env").items()) {
+      YamlNode field = variable.get("valueFrom", "fieldRef", "fieldPath");
+      environment.put(
+          variable.get("name").text(),
+          field.exists()
+              ? Objects.requireNonNull(fields.get(field.text()))
+              : expand(variable.get("value").text(), environment));
+    }
+    return environment;
+  }
+
+  private static String expand(String value, Map<String, String> earlier) {
+    return VARIABLE_REFERENCE
+        .matcher(value)
+        .replaceAll(
+            match ->
+                Matcher.quoteReplacement(
+                    match.group(1) == null
+                        ? "$"
+                        : earlier.getOrDefault(match.group(1), match.group())));
+  }
+}

@@ -1,0 +1,115 @@
+package io.castellan.compat.distribution;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * The release archive, unpacked into a directory with a space in its name. Closing it kills the
+ * servers that run from it.
+ */
+final class UnpackedReleaseArchive implements AutoCloseable {
+  /** Long enough for a client tool to download its jars. */
+  private static final int COMMAND_TIMEOUT_SECONDS = 300;
+
+  private final Path scratch;
+  private final Path home;
+
+  /** Unpacks the archive below a directory. Skips the test if the archive has not been built. */
+  UnpackedReleaseArchive(Path directory) throws Exception {
+    Path target = CastellanProcessLauncher.home().resolve("server/target");
+    List<Path> archives = list(target, "castellan-*.tar.gz");
+    assumeTrue(!archives.isEmpty(), "there is no release archive; mvn verify builds it");
+    Path archive =
+        archives.stream().max(Comparator.comparing(file -> file.toFile().lastModified())).get();
+    scratch = directory.toRealPath();
+    Path parent = Files.createDirectory(scratch.resolve("unpacked here"));
+    execute(parent, "", List.of("tar", "xzf", archive.toString()));
+    home = parent.resolve(String.valueOf(archive.getFileName()).replace(".tar.gz", ""));
+    assertEquals(List.of(home), list(parent, "*"), "the archive has one top directory");
+  }
+
+  Path home() {
+    return home;
+  }
+
+  /** Runs a script from {@code bin}, asserts that it succeeds and returns its standard output. */
+  String run(String script, String... arguments) throws Exception {
+    return runWithInput("", script, arguments);
+  }
+
+  String runWithInput(String input, String script, String... arguments) throws Exception {
+    List<String> command = new ArrayList<>(List.of("bin/" + script));
+    command.addAll(List.of(arguments));
+    return execute(home, input, command);
+  }
+
+  String lastStandardError() throws IOException {
+    return Files.readString(scratch.resolve("command.err"));
+  }
+
+  static List<Path> list(Path directory, String glob) throws IOException {
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory, glob)) {
+      entries.forEach(files::add);
+    }
+    return files;
+  }
+
+  private String execute(Path directory, String input, List<String> command) throws Exception {
+    Path out = scratch.resolve("command.out");
+    Path err = scratch.resolve("command.err");
+    ProcessBuilder builder =
+        new ProcessBuilder(command)
+            .directory(directory.toFile())
+            .redirectInput(Files.writeString(scratch.resolve("command.in"), input).toFile())
+            .redirectOutput(out.toFile())
+            .redirectError(err.toFile());
+    Map<String, String> environment = builder.environment();
+    environment.keySet().removeIf(name -> name.matches("ZOO.*|KAFKA.*|JMX.*|LOG_DIR|.*PID_FILE"));
+    environment.put("JAVA_HOME", System.getProperty("java.home"));
+    Process process = builder.start();
+    try {
+      assertTrue(
+          process.waitFor(
+              Await.scaledTimeout(COMMAND_TIMEOUT_SECONDS).toSeconds(), TimeUnit.SECONDS),
+          command + " did not finish");
+    } finally {
+      process.destroyForcibly();
+    }
+    assertEquals(0, process.exitValue(), command + Files.readString(out) + Files.readString(err));
+    return Files.readString(out);
+  }
+
+  /** Kills the servers of this installation that have the given command line argument. */
+  void kill(String argument) {
+    ProcessHandle.allProcesses()
+        .filter(
+            process -> {
+              List<String> arguments = List.of(process.info().arguments().orElse(new String[0]));
+              return arguments.contains(jar()) && arguments.contains(argument);
+            })
+        .forEach(ProcessHandle::destroyForcibly);
+  }
+
+  private String jar() {
+    return home.resolve("lib/castellan-server.jar").toString();
+  }
+
+  @Override
+  public void close() {
+    kill(jar());
+  }
+}

@@ -1,0 +1,44 @@
+package io.castellan.server;
+
+import io.castellan.server.config.ConfigException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** {@code castellan check}: validates the config of {@code castellan run} without starting. */
+final class ConfigCheckCommand {
+  private ConfigCheckCommand() {}
+
+  /**
+   * Returns the lines to print for a valid config.
+   *
+   * @throws ConfigException with a one-line message that names the file, key or variable
+   */
+  static List<String> run(
+      CommandLine commandLine,
+      Map<String, String> environment,
+      Map<String, String> systemProperties) {
+    List<String> lines = new ArrayList<>();
+    List<String> warnings = new ArrayList<>();
+    ServerConfig config;
+    if (commandLine.fromEnv()) {
+      EnvironmentConfigLoader loader =
+          EnvironmentConfigLoader.load(commandLine, environment, systemProperties);
+      config = loader.config();
+      lines.addAll(loader.describe());
+      warnings.addAll(config.warnings());
+    } else {
+      config = ServerConfig.load(commandLine, environment, systemProperties);
+      warnings.addAll(config.warnings());
+      warnings.addAll(ConfigChecker.check(config));
+    }
+    warnings.addAll(UnauthenticatedListenerDetector.of(config));
+    warnings.forEach(warning -> lines.add("Warning: " + warning));
+    lines.add(
+        "The configuration is valid"
+            + (warnings.isEmpty()
+                ? ""
+                : ", with " + warnings.size() + (warnings.size() == 1 ? " warning" : " warnings")));
+    return lines;
+  }
+}

@@ -1,0 +1,183 @@
+package io.castellan.server;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.console.ConsoleServer;
+import io.castellan.server.console.common.InProcessServerStatus;
+import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.metrics.MetricsSource;
+import io.castellan.server.zk.ZooKeeperServer;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs the web console of a node, and gives it the readiness, metrics and addresses of the node's
+ * servers. Thread-safe.
+ */
+final class EmbeddedWebConsole implements InProcessServerStatus, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(EmbeddedWebConsole.class);
+
+  /** The listener to use if the config names none. The scripts set it for the sample config. */
+  static final String DEFAULT_LISTENER_PROPERTY = "castellan.console.default.listener";
+
+  private final ServerConfig config;
+  private final Supplier<@Nullable KafkaBroker> runningBroker;
+  private final Supplier<@Nullable ZooKeeperServer> runningZooKeeper;
+  private volatile @Nullable String transition = "the server is starting";
+  private volatile @Nullable ConsoleServer server;
+
+  /**
+   * Creates a console that is not listening yet.
+   *
+   * @param runningBroker returns null while no broker is running
+   * @param runningZooKeeper returns null while no ZooKeeper server is running
+   */
+  EmbeddedWebConsole(
+      ServerConfig config,
+      Supplier<@Nullable KafkaBroker> runningBroker,
+      Supplier<@Nullable ZooKeeperServer> runningZooKeeper) {
+    this.config = config;
+    this.runningBroker = runningBroker;
+    this.runningZooKeeper = runningZooKeeper;
+  }
+
+  /**
+   * Returns the console config of a node, or null if its console is not enabled.
+   *
+   * @throws ConfigException naming the key that is invalid
+   */
+  static @Nullable ConsoleConfig configOf(ServerConfig config, @Nullable String defaultListener) {
+    KraftConfig kraft = config.kraft();
+    return kraft == null
+        ? ConsoleConfig.ofServer(config.zooKeeper(), config.broker(), defaultListener)
+        : ConsoleConfig.ofKraftNode(kraft.settings(), config.broker(), defaultListener);
+  }
+
+  /**
+   * Starts the console if it is enabled. A startup failure stops the node only if the console was
+   * configured explicitly, rather than enabled by default.
+   */
+  void start(@Nullable String defaultListener) throws IOException {
+    ConsoleConfig configured = configOf(config, null);
+    if (configured != null) {
+      server = ConsoleServer.start(configured, this);
+    } else if (defaultListener != null) {
+      try {
+        ConsoleConfig byDefault = configOf(config, defaultListener);
+        server = byDefault == null ? null : ConsoleServer.start(byDefault, this);
+      } catch (IOException | ConfigException e) {
+        log.warn(
+            "Starting without the web console. Set castellan.console.listener to enable it"
+                + " reason=[{}]",
+            e.getMessage());
+      }
+    }
+  }
+
+  /** Returns the console's URL, or null if it is not listening. */
+  @Nullable String url() {
+    ConsoleServer running = server;
+    return running == null ? null : running.url();
+  }
+
+  void onStarted() {
+    transition = null;
+  }
+
+  void onStopping() {
+    transition = "the server is shutting down";
+  }
+
+  @Override
+  public @Nullable String reasonNotReady() {
+    ZooKeeperServer zooKeeper = runningZooKeeper.get();
+    if (zooKeeper != null && !zooKeeper.hasQuorum()) {
+      return "ZooKeeper has no quorum";
+    }
+    String reason = transition;
+    if (reason != null || config.broker() == null) {
+      return reason;
+    }
+    KafkaBroker broker = runningBroker.get();
+    if (broker == null) {
+      return "the broker is down because its log directories have failed";
+    }
+    return broker.isConnectedToZooKeeper() ? null : "the broker is not connected to ZooKeeper";
+  }
+
+  @Override
+  public boolean isClusterEmpty() {
+    KafkaBroker broker = runningBroker.get();
+    return broker != null && broker.lifecycle().metadataCache().image().topics().isEmpty();
+  }
+
+  @Override
+  public List<MetricsSource> metrics() {
+    List<MetricsSource> sources = new ArrayList<>();
+    ZooKeeperServer zooKeeper = runningZooKeeper.get();
+    if (zooKeeper != null) {
+      sources.add(zooKeeper.metrics());
+    }
+    KafkaBroker broker = runningBroker.get();
+    if (broker != null) {
+      sources.add(broker.metrics());
+    }
+    return sources;
+  }
+
+  /**
+   * Returns the advertised address, which the broker's certificate names, and then the bound one,
+   * which works even if the advertised address is wrong.
+   */
+  @Override
+  public List<HostPort> brokerAddresses(String listenerName) {
+    KafkaBroker broker = runningBroker.get();
+    BrokerConfig brokerConfig = config.broker();
+    if (broker == null || brokerConfig == null) {
+      return List.of();
+    }
+    List<HostPort> addresses = new ArrayList<>();
+    for (BrokerEndpoint advertised : broker.advertisedListeners()) {
+      if (advertised.listener().equals(listenerName)) {
+        addresses.add(new HostPort(advertised.host(), advertised.port()));
+      }
+    }
+    for (Endpoint bound : brokerConfig.listeners().listeners()) {
+      if (bound.name().equals(listenerName) && bound.port() != 0) {
+        boolean isWildcard = List.of("", "0.0.0.0", "::").contains(bound.host());
+        addresses.add(new HostPort(isWildcard ? "localhost" : bound.host(), bound.port()));
+      }
+    }
+    return addresses;
+  }
+
+  @Override
+  public List<HostPort> zooKeeperAddresses() {
+    ZooKeeperServer zooKeeper = runningZooKeeper.get();
+    if (zooKeeper == null) {
+      return List.of();
+    }
+    InetSocketAddress bound = zooKeeper.address();
+    String host = bound.getAddress().isAnyLocalAddress() ? "localhost" : bound.getHostString();
+    return List.of(new HostPort(host, bound.getPort()));
+  }
+
+  @Override
+  public void close() {
+    ConsoleServer running = server;
+    if (running != null) {
+      running.close();
+    }
+  }
+}

@@ -1,0 +1,151 @@
+package io.castellan.server;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.ListenerSecurity;
+import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.TlsSettings;
+import io.castellan.server.config.ZooAdmin;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.ZooEnsemble;
+import io.castellan.server.config.ZooQuorumSasl;
+import io.castellan.server.config.ZooTls;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the listeners that other machines can use without authenticating. */
+final class UnauthenticatedListenerDetector {
+  private final List<String> warnings = new ArrayList<>();
+
+  private UnauthenticatedListenerDetector() {}
+
+  /**
+   * Returns a warning for each listener, including controller listeners, that other machines can
+   * use without authenticating.
+   */
+  static List<String> of(ServerConfig config) {
+    UnauthenticatedListenerDetector open = new UnauthenticatedListenerDetector();
+    if (config.kraft() != null) {
+      open.addListeners(
+          "The controller listener ", config.kraft().node().listeners().asListenerSettings());
+    }
+    open.warnings.addAll(of(config.zooKeeper(), config.broker()));
+    return open.warnings;
+  }
+
+  /** Returns a warning for each listener that other machines can use without authenticating. */
+  static List<String> of(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
+    UnauthenticatedListenerDetector open = new UnauthenticatedListenerDetector();
+    if (zooKeeper != null) {
+      open.addClientPorts(zooKeeper);
+      open.addAdminServer(zooKeeper.admin());
+      open.addQuorumPorts(zooKeeper);
+    }
+    if (broker != null) {
+      open.addListeners("The Kafka listener ", broker.listeners());
+    }
+    return open.warnings;
+  }
+
+  private void addClientPorts(ZooCfg config) {
+    if (config.auth().required().enabled() && !acceptsAnyPassword(config)) {
+      return;
+    }
+    String remedy = "Require SASL with sessionRequireClientSASLAuth, or ";
+    if (config.listener().port() >= 0) {
+      add(
+          "The ZooKeeper client port",
+          config.listener().host(),
+          config.listener().port(),
+          remedy + "set clientPortAddress=127.0.0.1");
+    }
+    ZooTls tls = config.tls();
+    if (tls.port() >= 0 && !needsCertificate(tls.clients())) {
+      add(
+          "The ZooKeeper TLS client port",
+          tls.host(),
+          tls.port(),
+          remedy + "set ssl.clientAuth=need");
+    }
+  }
+
+  /**
+   * Returns whether the required auth schemes include digest or ip, with which any client can
+   * authenticate.
+   */
+  private static boolean acceptsAnyPassword(ZooCfg config) {
+    List<String> schemes = config.auth().required().schemes();
+    return schemes.contains("digest") || schemes.contains("ip");
+  }
+
+  private void addAdminServer(ZooAdmin admin) {
+    ZooAdmin.Https https = admin.https();
+    if (admin.enabled() && !(https != null && https.only() && needsCertificate(https.tls()))) {
+      add(
+          "The ZooKeeper AdminServer",
+          admin.host(),
+          admin.port(),
+          "Set admin.forceHttps and admin.needClientAuth, or admin.serverAddress=127.0.0.1");
+    }
+  }
+
+  private void addQuorumPorts(ZooCfg config) {
+    ZooEnsemble ensemble = config.ensemble();
+    ZooQuorumSasl sasl = config.auth().betweenServers();
+    ZooTls.Quorum tls = config.tls().quorum();
+    if (ensemble == null
+        || (sasl != null && sasl.requires())
+        || (tls.speaksTls() && !tls.acceptsPlain() && needsCertificate(tls.tls()))) {
+      return;
+    }
+    for (ServerLine.Address address : ensemble.own().addresses()) {
+      add(
+          "The ZooKeeper quorum port, with election port " + address.electionPort() + ",",
+          ensemble.listenOnAllInterfaces() ? "" : address.host(),
+          address.quorumPort(),
+          "Set sslQuorum or quorum.auth.serverRequireSasl, or restrict the network");
+    }
+  }
+
+  private void addListeners(String kind, ListenerSettings settings) {
+    for (Endpoint listener : settings.listeners()) {
+      ListenerSecurity security = settings.security(listener.name());
+      if (security.sasl() == null && !needsCertificate(security.tls())) {
+        add(
+            kind + listener.name(),
+            listener.host(),
+            listener.port(),
+            "Use SASL or ssl.client.auth=required, or bind it to 127.0.0.1");
+      }
+    }
+  }
+
+  private static boolean needsCertificate(@Nullable TlsSettings tls) {
+    return tls != null && tls.clientCertificates() == TlsSettings.ClientCertificates.NEEDED;
+  }
+
+  private void add(String listener, String host, int port, String remedy) {
+    if (!isLoopback(host)) {
+      warnings.add(
+          listener
+              + " is open to the network without authentication. "
+              + remedy
+              + " address="
+              + new HostPort(host.isEmpty() ? "0.0.0.0" : host, port));
+    }
+  }
+
+  /**
+   * Returns whether a host is a loopback address. It checks only the string, because a DNS lookup
+   * could delay startup.
+   */
+  private static boolean isLoopback(String host) {
+    return host.equalsIgnoreCase("localhost")
+        || host.startsWith("127.")
+        || host.equals("::1")
+        || host.equals("0:0:0:0:0:0:0:1");
+  }
+}

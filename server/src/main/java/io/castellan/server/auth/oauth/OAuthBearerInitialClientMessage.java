@@ -1,0 +1,52 @@
+package io.castellan.server.auth.oauth;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Map;
+import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The first message of an OAUTHBEARER client (RFC 7628, section 3.1).
+ *
+ * @param authorizationId the identity that the client requests, or empty for the token's own
+ */
+record OAuthBearerInitialClientMessage(String authorizationId, String token) {
+  /** Separates the fields. On its own, it acknowledges the server's error challenge. */
+  static final String SEPARATOR = "\u0001";
+
+  private static final Pattern GS2_HEADER = Pattern.compile("n,(?:a=([^,]*))?,");
+  private static final Pattern TOKEN = Pattern.compile("auth=(?i:bearer) ++(.+)");
+
+  /** Returns null if the message is malformed. SASL extensions (KIP-342) are ignored. */
+  static @Nullable OAuthBearerInitialClientMessage parse(byte[] message) {
+    String[] fields = new String(message, StandardCharsets.UTF_8).split(SEPARATOR, -1);
+    Matcher header = GS2_HEADER.matcher(fields[0]);
+    if (!header.matches()) {
+      return null;
+    }
+    for (String field : fields) {
+      Matcher token = TOKEN.matcher(field);
+      if (token.matches()) {
+        String requested = Objects.requireNonNullElse(header.group(1), "");
+        return new OAuthBearerInitialClientMessage(
+            requested.replace("=2C", ",").replace("=3D", "="), token.group(1));
+      }
+    }
+    return null;
+  }
+
+  /** Encodes a message that requests the token's own identity. */
+  static byte[] encode(String token, Map<String, String> extensions) {
+    StringBuilder message = new StringBuilder("n,," + SEPARATOR + "auth=Bearer " + token);
+    extensions.forEach((name, value) -> message.append(SEPARATOR + name + "=" + value));
+    return (message + SEPARATOR + SEPARATOR).getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns a description without the token. */
+  @Override
+  public String toString() {
+    return "OAuthBearerInitialClientMessage[" + authorizationId + "]";
+  }
+}

@@ -1,0 +1,67 @@
+package io.castellan.server.config;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How the web console samples the cluster and stores its history.
+ *
+ * @param directory where the files are; null to keep history in memory only
+ * @param isLogDirectory whether that is a log directory, which only the broker may create
+ * @param maxBytes the limit of all history files together
+ */
+public record ConsoleMetricHistoryConfig(
+    boolean enabled,
+    long intervalMs,
+    long retentionMs,
+    @Nullable Path directory,
+    boolean isLogDirectory,
+    long maxBytes) {
+
+  /** The prefix of the history keys. */
+  public static final String PREFIX = ConsoleConfig.PREFIX + "history.";
+
+  private static final String DIR = PREFIX + "dir";
+
+  /**
+   * Reads the config.
+   *
+   * @param logDirs the log directories of the broker in this process, if there is one
+   * @throws ConfigException if the directory would break a broker's scan of its log directories
+   */
+  static ConsoleMetricHistoryConfig of(Settings settings, List<Path> logDirs) {
+    List<Path> normalizedLogDirs =
+        logDirs.stream().map(ConsoleMetricHistoryConfig::normalize).toList();
+    String configured = settings.getString(DIR);
+    Path directory;
+    if (configured == null) {
+      directory = logDirs.isEmpty() ? null : normalizedLogDirs.get(0);
+    } else {
+      directory = configured.isEmpty() ? null : normalize(Path.of(configured));
+    }
+    boolean isLogDirectory = directory != null && normalizedLogDirs.contains(directory);
+    for (Path logDir : normalizedLogDirs) {
+      if (directory != null && !isLogDirectory && directory.startsWith(logDir)) {
+        throw new ConfigException(
+            DIR
+                + ": "
+                + configured
+                + " is inside the log directory "
+                + logDir
+                + ", where Kafka allows only partition directories. Choose another directory");
+      }
+    }
+    return new ConsoleMetricHistoryConfig(
+        settings.getBoolean(PREFIX + "enabled"),
+        settings.getLong(PREFIX + "interval.ms"),
+        settings.getLong(PREFIX + "retention.ms"),
+        directory,
+        isLogDirectory,
+        settings.getLong(PREFIX + "max.bytes"));
+  }
+
+  private static Path normalize(Path path) {
+    return path.toAbsolutePath().normalize();
+  }
+}

@@ -1,0 +1,88 @@
+package io.castellan.server.config.env;
+
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.TreeMap;
+import javax.security.auth.login.AppConfigurationEntry;
+import javax.security.auth.login.AppConfigurationEntry.LoginModuleControlFlag;
+import javax.security.auth.login.Configuration;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the variables ask for besides config keys: system properties, JAAS sections and small files
+ * in the data directories. The JAAS sections stay in memory, so no password is written to disk.
+ */
+public final class EnvVarStartupActions {
+  static final String JAAS_FILE_PROPERTY = "java.security.auth.login.config";
+  private static final String DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";
+
+  private final Map<String, String> systemProperties;
+  private final Map<String, AppConfigurationEntry> jaasSections = new HashMap<>();
+  private final Map<Path, String> files = new TreeMap<>();
+
+  EnvVarStartupActions(Map<String, String> systemProperties) {
+    this.systemProperties = new TreeMap<>(systemProperties);
+  }
+
+  /** Returns the JVM's system properties together with those that the variables add. */
+  public Map<String, String> systemProperties() {
+    return Collections.unmodifiableMap(systemProperties);
+  }
+
+  /**
+   * Returns the contents, by path, of the files (such as myid) to create after the config has been
+   * validated.
+   */
+  public Map<Path, String> files() {
+    return Collections.unmodifiableMap(files);
+  }
+
+  /** Makes the JAAS file or sections the JVM's login configuration. */
+  public void installJaas() {
+    String file = systemProperties.get(JAAS_FILE_PROPERTY);
+    if (file != null) {
+      System.setProperty(JAAS_FILE_PROPERTY, file);
+    } else if (!jaasSections.isEmpty()) {
+      Configuration.setConfiguration(
+          new Configuration() {
+            @Override
+            public AppConfigurationEntry @Nullable [] getAppConfigurationEntry(String name) {
+              AppConfigurationEntry entry = jaasSections.get(name);
+              return entry == null ? null : new AppConfigurationEntry[] {entry};
+            }
+          });
+    }
+  }
+
+  boolean hasJaasFile() {
+    return systemProperties.containsKey(JAAS_FILE_PROPERTY);
+  }
+
+  void addSystemProperty(String name, String value) {
+    systemProperties.putIfAbsent(name, value);
+  }
+
+  void addFile(Path file, String text) {
+    files.put(file, text);
+  }
+
+  /** Adds a JAAS section with which this process logs in to ZooKeeper, unless it exists already. */
+  void addDigestLogin(String section, String user, String password) {
+    addDigestSection(section, Map.of("username", user, "password", password));
+  }
+
+  /** Adds a JAAS section with the passwords of the users who may log in to ZooKeeper. */
+  void addDigestUsers(String section, Map<String, String> passwords) {
+    Map<String, String> options = new TreeMap<>();
+    passwords.forEach((user, password) -> options.put("user_" + user, password));
+    addDigestSection(section, options);
+  }
+
+  private void addDigestSection(String section, Map<String, String> options) {
+    jaasSections.putIfAbsent(
+        section,
+        new AppConfigurationEntry(DIGEST_MODULE, LoginModuleControlFlag.REQUIRED, options));
+  }
+}

@@ -1,0 +1,187 @@
+package io.castellan.server.config.env;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConfigKey;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.Settings;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The config keys of one server, each with the variable that set it, so that log lines and errors
+ * can name what the operator wrote. Values never pass through a properties file, so no value can
+ * add a key.
+ */
+public final class OriginTrackedProperties {
+  private static final String DEFAULT = "default";
+  private static final String ZOOKEEPER_PREFIX = "zookeeper.";
+  private static final Pattern SECRET_KEY =
+      Pattern.compile("(?i)password|secret|superDigest|jaas|\\.token$|\\.users$(?<!super\\.users)");
+
+  /** The sources of a value, from the lowest precedence to the highest. */
+  private enum Precedence {
+    DEFAULT,
+    FILE,
+    VARIABLE,
+    COMMAND_LINE
+  }
+
+  private record Entry(String value, String source, Precedence precedence) {}
+
+  private final ConfigTable table;
+  private final Map<String, Entry> entries = new TreeMap<>();
+
+  OriginTrackedProperties(ConfigTable table) {
+    this.table = table;
+  }
+
+  /**
+   * Sets a key from a variable. Does nothing if the value is null.
+   *
+   * @throws ConfigException if another variable has given the key a different value
+   */
+  void set(String key, @Nullable String value, String variable) {
+    if (value == null) {
+      return;
+    }
+    Entry earlier = entries.get(key);
+    if (earlier != null
+        && earlier.precedence == Precedence.VARIABLE
+        && !earlier.source.equals(variable)
+        && !earlier.value.equals(value)) {
+      throw new ConfigException(
+          "%s and %s set %s to different values. Remove one of them"
+              .formatted(earlier.source, variable, key));
+    }
+    if (earlier == null || earlier.precedence != Precedence.COMMAND_LINE) {
+      entries.put(key, new Entry(value, variable, Precedence.VARIABLE));
+    }
+  }
+
+  /** Sets a key to a value that follows from a variable, unless the key is set already. */
+  void derive(String key, @Nullable String value, String source) {
+    if (value != null) {
+      entries.putIfAbsent(key, new Entry(value, source, Precedence.DEFAULT));
+    }
+  }
+
+  void setDefault(String key, String value) {
+    derive(key, value, DEFAULT);
+  }
+
+  void override(String key, String value) {
+    entries.put(key, new Entry(value, "--override", Precedence.COMMAND_LINE));
+  }
+
+  /** Changes the value of a key that is set, and keeps its source. */
+  void replace(String key, String value) {
+    entries.computeIfPresent(key, (name, old) -> new Entry(value, old.source, old.precedence));
+  }
+
+  void remove(String key) {
+    entries.remove(key);
+  }
+
+  /** Adds the keys of a properties file that are not set already. */
+  void addFile(Path file) {
+    Properties properties = new Properties();
+    try (InputStream in = Files.newInputStream(file)) {
+      properties.load(in);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new ConfigException(
+          file + " cannot be read as a properties file (" + e + "). Correct it or do not mount it");
+    }
+    for (String key : properties.stringPropertyNames()) {
+      entries.putIfAbsent(
+          key, new Entry(properties.getProperty(key).trim(), file.toString(), Precedence.FILE));
+    }
+  }
+
+  boolean has(String key) {
+    return entries.containsKey(key);
+  }
+
+  boolean isEmpty() {
+    return entries.isEmpty();
+  }
+
+  /** Returns the value of a key, or an empty string if it is not set. */
+  String get(String key) {
+    Entry entry = entries.get(key);
+    return entry == null ? "" : entry.value;
+  }
+
+  /** Returns the variable or file that set a key. */
+  String source(String key) {
+    Entry entry = entries.get(key);
+    return entry == null ? DEFAULT : entry.source;
+  }
+
+  /** Returns the values by key, including secrets. */
+  public Map<String, String> values() {
+    Map<String, String> values = new TreeMap<>();
+    entries.forEach((key, entry) -> values.put(key, entry.value));
+    return values;
+  }
+
+  /** Returns one {@code key=value (source)} line per key, with secrets hidden. */
+  public List<String> describe() {
+    List<String> lines = new ArrayList<>();
+    entries.forEach(
+        (key, entry) ->
+            lines.add(
+                key
+                    + "="
+                    + (isSecret(key) ? "[hidden]" : entry.value)
+                    + " ("
+                    + entry.source
+                    + ")"));
+    return lines;
+  }
+
+  /** Unknown keys count as secret, because they may be misspelled passwords. */
+  private boolean isSecret(String key) {
+    ConfigKey definition = table.find(Settings.withoutListener(key));
+    if (definition == null) {
+      definition = table.find(ZOOKEEPER_PREFIX + key);
+    }
+    if (definition == null) {
+      return !key.matches(
+          "(server|group|weight|authProvider)\\.\\w+|super\\.users|cluster\\.id"
+              + "|allow\\.everyone\\.if\\.no\\.acl\\.found|castellan\\.console\\.listener");
+    }
+    return definition.isSensitive() || SECRET_KEY.matcher(key).find();
+  }
+
+  /**
+   * Finds the config keys in an error message and returns the environment variables that set them,
+   * in order of appearance.
+   */
+  public Set<String> sourcesMentionedIn(String message) {
+    Set<String> sources = new LinkedHashSet<>();
+    for (String word : EnvironmentVariables.split(message, "\\.?([^\\w.-]+|$)")) {
+      String key = entries.containsKey(word) ? word : word.replaceFirst("^zookeeper\\.", "");
+      if (entries.containsKey(key)) {
+        sources.add(source(key));
+      } else if (key.endsWith("tore")) {
+        // The error names a prefix such as ssl.keystore, so report the variables that set its
+        // location and password.
+        sources.add(source(key + ".location"));
+        sources.add(source(key + ".password"));
+      }
+    }
+    sources.remove(DEFAULT);
+    return sources;
+  }
+}

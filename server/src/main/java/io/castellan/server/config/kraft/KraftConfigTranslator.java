@@ -1,0 +1,187 @@
+package io.castellan.server.config.kraft;
+
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.BrokerProperties;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KeyEffect;
+import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.Membership;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.ZooKeeperConnect;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Derives the keys of the broker and of the embedded ZooKeeper member from KRaft-style keys. */
+final class KraftConfigTranslator {
+  /** The key that sets the cluster id. Apache Kafka takes the id only from meta.properties. */
+  static final String CLUSTER_ID = "cluster.id";
+
+  /**
+   * The ZooKeeper server id of the voter with the lowest node id; the others follow in order. Node
+   * ids cannot be used, because a server id must fit into the top byte of a session id.
+   */
+  static final int FIRST_SERVER_ID = 1;
+
+  private static final String STANDARD_AUTHORIZER =
+      "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+  private final Settings settings;
+  private final KraftProperties node;
+  private final List<QuorumVoter> voters;
+
+  KraftConfigTranslator(Settings settings, KraftProperties node, List<QuorumVoter> voters) {
+    this.settings = settings;
+    this.node = node;
+    this.voters = voters;
+  }
+
+  static List<HostPort> controllers(KraftProperties node, List<QuorumVoter> voters) {
+    return voters.isEmpty()
+        ? node.bootstrapServers()
+        : voters.stream().map(QuorumVoter::address).toList();
+  }
+
+  /**
+   * Returns the broker's config. It is also built for a controller-only node, with the default
+   * listener, in order to validate the keys that both roles share.
+   */
+  BrokerConfig broker() {
+    Map<String, String> entries = entriesWithEffect();
+    entries.put(
+        "zookeeper.connect",
+        controllers(node, voters).stream()
+            .map(HostPort::toString)
+            .collect(Collectors.joining(",")));
+    entries.put(
+        "zookeeper.session.timeout.ms",
+        Integer.toString(settings.getInt("broker.session.timeout.ms")));
+    entries.put("broker.id.generation.enable", "false");
+    if (settings.getText("authorizer.class.name").equals(STANDARD_AUTHORIZER)) {
+      entries.put("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
+    }
+    if (node.isBroker()) {
+      checkInterBrokerListener();
+      keepBrokerEndpoints(entries, "listeners");
+      keepBrokerEndpoints(entries, "advertised.listeners");
+    } else {
+      entries
+          .keySet()
+          .removeAll(
+              Set.of(
+                  "listeners",
+                  "advertised.listeners",
+                  "listener.security.protocol.map",
+                  "inter.broker.listener.name",
+                  "security.inter.broker.protocol"));
+    }
+    return BrokerConfig.of(BrokerProperties.withEntries(settings, entries));
+  }
+
+  private Map<String, String> entriesWithEffect() {
+    Map<String, String> entries = new TreeMap<>(settings.originals());
+    entries.remove(CLUSTER_ID);
+    entries.keySet().removeIf(KraftConfigTranslator::isZooKeeperKey);
+    return entries;
+  }
+
+  private static boolean isZooKeeperKey(String key) {
+    return key.startsWith("zookeeper.")
+        || key.startsWith("authorizer.zookeeper.")
+        || key.equals("inter.broker.protocol.version");
+  }
+
+  private void checkInterBrokerListener() {
+    String name = settings.getString("inter.broker.listener.name");
+    if (name != null && node.listeners().names().contains(name.toUpperCase(Locale.ROOT))) {
+      throw new ConfigException(
+          "inter.broker.listener.name: "
+              + name
+              + " is a controller listener. Use one of the broker's listeners");
+    }
+  }
+
+  private void keepBrokerEndpoints(Map<String, String> entries, String key) {
+    List<Endpoint> endpoints = node.listeners().brokerEndpoints(settings, key);
+    if (endpoints.isEmpty()) {
+      entries.remove(key);
+    } else {
+      entries.put(key, endpoints.stream().map(Endpoint::toString).collect(Collectors.joining(",")));
+    }
+  }
+
+  /**
+   * Returns the config of the embedded ZooKeeper member. System properties do not apply to it,
+   * because some of them open further ports.
+   */
+  ZooCfg zooKeeper(Path dataDir, ZooKeeperConnect brokerSession) {
+    Endpoint listener = node.listeners().bound().get(0);
+    Map<String, String> entries = new TreeMap<>();
+    entries.put("dataDir", dataDir.toString());
+    entries.put("clientPort", Integer.toString(listener.port()));
+    if (!listener.host().isEmpty()) {
+      entries.put("clientPortAddress", listener.host());
+    }
+    entries.put("tickTime", "1000");
+    entries.put("initLimit", "30");
+    entries.put("syncLimit", "5");
+    // Allow long sessions, because other brokers may set a higher broker.session.timeout.ms than
+    // this node.
+    entries.put(
+        "maxSessionTimeout", Integer.toString(Math.max(600_000, brokerSession.sessionTimeoutMs())));
+    entries.put("maxClientCnxns", "0");
+    entries.put("autopurge.purgeInterval", "1");
+    entries.put("admin.enableServer", "false");
+    entries.put("4lw.commands.whitelist", "");
+    List<ServerLine> servers = new ArrayList<>();
+    Map<Long, Long> weights = new TreeMap<>();
+    for (QuorumVoter voter : voters.size() > 1 ? voters : List.<QuorumVoter>of()) {
+      long serverId = FIRST_SERVER_ID + (long) servers.size();
+      HostPort address = voter.address();
+      servers.add(
+          new ServerLine(
+              serverId,
+              List.of(new ServerLine.Address(address.host(), address.port(), address.port())),
+              false,
+              null));
+      weights.put(serverId, 1L);
+    }
+    return ZooCfg.of(
+        entries,
+        new Membership(0, List.copyOf(servers), Map.of(), Map.copyOf(weights)),
+        Map.of(),
+        FIRST_SERVER_ID + (long) QuorumVoter.ids(voters).indexOf(node.nodeId()));
+  }
+
+  /**
+   * Returns the startup warnings about config keys, using the names from server.properties instead
+   * of the translated names.
+   */
+  KeyReport report(BrokerConfig broker) {
+    KeyReport report =
+        node.listeners()
+            .report(
+                BrokerProperties.withEntries(settings, entriesWithEffect()), broker.listeners());
+    Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
+    withoutEffect.putAll(report.withoutEffect());
+    withoutEffect.remove(KeyEffect.KRAFT_STYLE_ONLY);
+    List<String> zooKeeperKeys =
+        settings.originals().keySet().stream()
+            .filter(KraftConfigTranslator::isZooKeeperKey)
+            .toList();
+    if (!zooKeeperKeys.isEmpty()) {
+      withoutEffect.put(KeyEffect.ZOOKEEPER_MODE, zooKeeperKeys);
+    }
+    return new KeyReport(withoutEffect, report.unknown(), report.warnings());
+  }
+}

@@ -1,0 +1,27 @@
+package io.castellan.server.console.access;
+
+import io.castellan.server.console.common.ConsoleException;
+
+/** Validates the names in ACLs, SCRAM credentials and quotas before they are stored or logged. */
+final class AccessControlNameValidator {
+  private static final int MAX_LENGTH = 1_000;
+
+  private AccessControlNameValidator() {}
+
+  /**
+   * Returns the name if it is valid.
+   *
+   * @param field what the name is, such as {@code user name}
+   */
+  static String checked(String field, String name) {
+    if (name.isEmpty()) {
+      throw ConsoleException.badRequest("The " + field + " must not be empty.");
+    }
+    if (name.length() > MAX_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
+      throw ConsoleException.badRequest(
+          "The %s must have at most %d characters, and no control characters."
+              .formatted(field, MAX_LENGTH));
+    }
+    return name;
+  }
+}

@@ -1,0 +1,203 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.server.console.client.ConfigResource;
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.console.web.ConsoleRouteTable;
+import io.castellan.server.console.web.EmptyRouteParameters;
+import java.util.List;
+
+/** The pages and API endpoints for brokers, leader elections and partition reassignments. */
+public final class BrokerConsoleRoutes {
+  private static final String REASSIGNMENTS = "/brokers/reassignments";
+  private static final String DEFAULTS = "/brokers/configs";
+
+  private BrokerConsoleRoutes() {}
+
+  /** The input of a route that concerns one broker. */
+  public record BrokerId(int id) {}
+
+  /** Adds the routes. */
+  public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
+    routes
+        .query(
+            "/brokers",
+            "List brokers",
+            EmptyRouteParameters.class,
+            BrokerList.class,
+            BrokerList::fetch)
+        .page("brokers/list.jte");
+    routes
+        .action(
+            "POST",
+            "/brokers/leader-elections",
+            "Elect the preferred leaders",
+            EmptyRouteParameters.class,
+            ReassignmentAdminActions::electPreferredLeaders)
+        .thenShow(input -> "/brokers");
+    // The first matching route wins, so the fixed paths must precede /brokers/{id}.
+    addReassignments(routes);
+    addDefaultConfigs(routes);
+    addSingleBroker(routes);
+  }
+
+  private static void addReassignments(ConsoleRouteTable routes) {
+    routes
+        .query(
+            REASSIGNMENTS,
+            "List the reassignments in progress and the replication throttle",
+            ReassignmentProgress.ProgressPage.class,
+            ReassignmentProgress.class,
+            ReassignmentProgress::fetch)
+        .page("brokers/reassignments.jte");
+    routes
+        .query(
+            REASSIGNMENTS + "/plan",
+            "Propose a reassignment that balances the cluster or drains brokers",
+            ReassignmentPlan.PlanGoal.class,
+            ReassignmentPlan.class,
+            ReassignmentPlan::fetch)
+        .page("brokers/plan.jte");
+    routes
+        .action(
+            "POST",
+            REASSIGNMENTS,
+            "Execute a proposed reassignment",
+            ReassignmentAdminActions.PlanExecution.class,
+            ReassignmentAdminActions::execute)
+        .describedAs(
+            input ->
+                input.drain().isEmpty()
+                    ? "Balance the cluster"
+                    : "Drain broker " + DisplayFormat.list(input.drain()))
+        .confirm(
+            input ->
+                "Each replica that moves is deleted from its old broker once the new one is in"
+                    + " sync."
+                    + (input.throttleMibPerSecond() == null
+                        ? " Without a throttle, the copying can slow down producers and consumers."
+                        : ""))
+        .thenShow(input -> REASSIGNMENTS);
+    routes
+        .action(
+            "DELETE",
+            REASSIGNMENTS,
+            "Cancel all reassignments",
+            EmptyRouteParameters.class,
+            ReassignmentAdminActions::cancel)
+        .confirm(
+            input ->
+                "Partitions that are still moving return to their old replicas, and the throttle is"
+                    + " removed. Completed moves stay.")
+        .thenShow(input -> REASSIGNMENTS);
+    routes
+        .action(
+            "PUT",
+            REASSIGNMENTS + "/throttle",
+            "Throttle the reassignments in progress",
+            ReassignmentAdminActions.ThrottleRate.class,
+            ReassignmentAdminActions::setThrottle)
+        .describedAs(
+            input -> "Throttle reassignments to " + input.throttleMibPerSecond() + " MiB/s")
+        .thenShow(input -> REASSIGNMENTS);
+    routes
+        .action(
+            "DELETE",
+            REASSIGNMENTS + "/throttle",
+            "Remove the replication throttle",
+            EmptyRouteParameters.class,
+            ReassignmentAdminActions::removeThrottle)
+        .confirm(
+            input ->
+                "The throttle is removed from all running brokers and all topics, whichever tool"
+                    + " set it. Replicas then copy at full speed.")
+        .thenShow(input -> REASSIGNMENTS);
+  }
+
+  private static void addDefaultConfigs(ConsoleRouteTable routes) {
+    ConfigResource defaults = BrokerConfigs.DEFAULTS;
+    routes
+        .query(
+            DEFAULTS,
+            "Describe the dynamic config of all brokers",
+            EmptyRouteParameters.class,
+            BrokerConfigs.class,
+            (session, input) -> BrokerConfigs.fetch(session, defaults))
+        .page("brokers/defaults.jte");
+    // The route also exists without {key}, because an HTML form cannot put a typed key into the URL
+    // path.
+    for (String path : List.of(DEFAULTS, DEFAULTS + "/{key}")) {
+      routes
+          .action(
+              "PUT",
+              path,
+              "Set a config key of all brokers",
+              BrokerConfigs.DefaultValue.class,
+              (session, input) -> BrokerConfigs.set(session, defaults, input.key(), input.value()))
+          .describedAs(input -> "Change " + input.key() + " of all brokers")
+          .confirm(input -> BrokerConfigs.consequencesOfChanging(input.key()))
+          .thenShow(input -> DEFAULTS);
+    }
+    routes
+        .action(
+            "DELETE",
+            DEFAULTS + "/{key}",
+            "Reset a config key of all brokers",
+            BrokerConfigs.DefaultKey.class,
+            (session, input) -> BrokerConfigs.reset(session, defaults, input.key()))
+        .describedAs(input -> "Reset " + input.key() + " of all brokers")
+        .confirm(input -> BrokerConfigs.consequencesOfChanging(input.key()))
+        .thenShow(input -> DEFAULTS);
+  }
+
+  private static void addSingleBroker(ConsoleRouteTable routes) {
+    routes
+        .query(
+            "/brokers/{id}",
+            "Describe a broker and its log directories",
+            BrokerId.class,
+            BrokerDetails.class,
+            BrokerDetails::fetch)
+        .page("brokers/details.jte");
+    routes
+        .query(
+            "/brokers/{id}/clients",
+            "Count a broker's connections by client software",
+            ConnectedClients.ClientSelection.class,
+            ConnectedClients.class,
+            ConnectedClients::fetch)
+        .page("brokers/clients.jte");
+    routes
+        .query(
+            "/brokers/{id}/configs",
+            "Describe a broker's config",
+            BrokerId.class,
+            BrokerConfigs.class,
+            (session, input) -> BrokerConfigs.fetch(session, ConfigResource.broker(input.id())))
+        .page("brokers/configs.jte");
+    routes
+        .action(
+            "PUT",
+            "/brokers/{id}/configs/{key}",
+            "Set a config key of a broker",
+            BrokerConfigs.BrokerValue.class,
+            (session, input) ->
+                BrokerConfigs.set(
+                    session, ConfigResource.broker(input.id()), input.key(), input.value()))
+        .describedAs(input -> "Change " + input.key() + " of broker " + input.id())
+        .confirm(input -> BrokerConfigs.consequencesOfChanging(input.key()))
+        .thenShow(input -> ConsoleUrlBuilder.path("brokers", input.id(), "configs"));
+    routes
+        .action(
+            "DELETE",
+            "/brokers/{id}/configs/{key}",
+            "Reset a config key of a broker",
+            BrokerConfigs.BrokerKey.class,
+            (session, input) ->
+                BrokerConfigs.reset(session, ConfigResource.broker(input.id()), input.key()))
+        .describedAs(input -> "Reset " + input.key() + " of broker " + input.id())
+        .confirm(input -> BrokerConfigs.consequencesOfChanging(input.key()))
+        .thenShow(input -> ConsoleUrlBuilder.path("brokers", input.id(), "configs"));
+  }
+}

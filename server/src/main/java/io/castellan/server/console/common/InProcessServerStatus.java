@@ -1,0 +1,40 @@
+package io.castellan.server.console.common;
+
+import io.castellan.server.config.HostPort;
+import io.castellan.server.metrics.MetricsSource;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the console needs to know about the servers in its own process. The console starts before
+ * them, so the results change over time. Any thread may call these methods, and none may block.
+ */
+public interface InProcessServerStatus {
+  /** Used when the console runs standalone, with no broker or ZooKeeper server in its process. */
+  InProcessServerStatus NONE = new InProcessServerStatus() {};
+
+  /** Returns why the servers cannot serve clients at the moment, or null if they can. */
+  default @Nullable String reasonNotReady() {
+    return null;
+  }
+
+  /** Returns whether the local broker is running and knows of no topic in its cluster. */
+  default boolean isClusterEmpty() {
+    return false;
+  }
+
+  /** Returns the metrics of the servers that are running. */
+  default List<MetricsSource> metrics() {
+    return List.of();
+  }
+
+  /** Returns the addresses of a listener of the local broker; none while it is not running. */
+  default List<HostPort> brokerAddresses(String listenerName) {
+    return List.of();
+  }
+
+  /** Returns the client address of the local ZooKeeper server; none while it is not running. */
+  default List<HostPort> zooKeeperAddresses() {
+    return List.of();
+  }
+}

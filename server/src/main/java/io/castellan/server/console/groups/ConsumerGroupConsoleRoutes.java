@@ -1,0 +1,79 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.common.DisplayFormat;
+import io.castellan.server.console.web.ConsoleRouteHandler;
+import io.castellan.server.console.web.ConsoleRouteTable;
+
+/** The pages and API endpoints for consumer groups of every type, their lag and their offsets. */
+public final class ConsumerGroupConsoleRoutes {
+  private ConsumerGroupConsoleRoutes() {}
+
+  /** Adds the routes. */
+  public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
+    GroupStoreFactory stores = new GroupStoreFactory(cluster);
+    ConsoleRouteHandler<GroupList.Search, GroupList> list =
+        (session, input) -> GroupList.fetch(stores, session, input);
+    routes
+        .query("/groups", "List groups", GroupList.Search.class, GroupList.class, list)
+        .page("groups/list.jte");
+    routes
+        .query(
+            "/topics/{topic}/groups",
+            "List the groups that consume a topic",
+            GroupList.Search.class,
+            GroupList.class,
+            list)
+        .page("groups/topicGroups.jte");
+    routes
+        .query(
+            "/groups/{group}",
+            "Describe a group, its members and its lag",
+            GroupDetails.Selection.class,
+            GroupDetails.class,
+            (session, input) -> GroupDetails.fetch(stores, session, input))
+        .page("groups/details.jte");
+    routes
+        .query(
+            "/groups/{group}/reset",
+            "Preview a reset of a group's offsets",
+            OffsetResetRequest.class,
+            OffsetResetPreview.class,
+            (session, input) -> OffsetResetPreview.fetch(stores, session, input))
+        .page("groups/reset.jte");
+
+    routes
+        .action(
+            "POST",
+            "/groups/{group}/offsets",
+            "Set the offsets of a group that has no members",
+            ConsumerGroupAdminActions.NewOffsets.class,
+            (session, input) -> ConsumerGroupAdminActions.setOffsets(stores, session, input))
+        .describedAs(
+            input ->
+                "Reset the offsets of "
+                    + describe(input.address())
+                    + " in "
+                    + DisplayFormat.count(input.offsets().size(), "partition"))
+        .confirm(
+            input ->
+                "The group's consumers will skip records or process them again. The current offsets are not kept.")
+        .thenShow(input -> input.address().url());
+    routes
+        .action(
+            "DELETE",
+            "/groups/{group}",
+            "Delete a group that has no members",
+            ConsumerGroupUrlParameters.class,
+            (session, input) -> ConsumerGroupAdminActions.delete(stores, session, input))
+        .describedAs(input -> "Delete " + describe(input))
+        .confirm(
+            input ->
+                "Its offsets are deleted. Consumers that use this group id later start where auto.offset.reset says.")
+        .thenShow(input -> "/groups");
+  }
+
+  private static String describe(ConsumerGroupUrlParameters address) {
+    return (address.isInZooKeeper() ? "ZooKeeper group " : "group ") + address.displayName();
+  }
+}

@@ -1,0 +1,172 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
+import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.kafka.protocol.message.ShareGroupDescribe;
+import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.PartitionId;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The four Kafka requests that describe groups, converted to one form of result. */
+final class ConsumerGroupDescriber {
+  private ConsumerGroupDescriber() {}
+
+  /** What a coordinator responded for one group. The description is empty after an error. */
+  record Result(String id, short errorCode, GroupDescription description) {}
+
+  /** Returns the request for groups that have the same type and the same coordinator. */
+  static KafkaCall<?, List<Result>> of(GroupType type, List<String> ids) {
+    return switch (type) {
+      case CONSUMER ->
+          KafkaCall.of(
+                  new ConsumerGroupDescribe.Request(ids, false),
+                  ConsumerGroupDescribe.Response.class)
+              .map(response -> convert(response.groups(), ConsumerGroupDescriber::consumerGroup));
+      case SHARE ->
+          KafkaCall.of(
+                  new ShareGroupDescribe.Request(ids, false), ShareGroupDescribe.Response.class)
+              .map(response -> convert(response.groups(), ConsumerGroupDescriber::shareGroup));
+      case STREAMS ->
+          KafkaCall.of(
+                  new StreamsGroupDescribe.Request(ids, false, false),
+                  StreamsGroupDescribe.Response.class)
+              .map(response -> convert(response.groups(), ConsumerGroupDescriber::streamsGroup));
+      default ->
+          KafkaCall.of(new DescribeGroups.Request(ids, false), DescribeGroups.Response.class)
+              .map(response -> convert(response.groups(), ConsumerGroupDescriber::classicGroup));
+    };
+  }
+
+  private static Result classicGroup(DescribeGroups.Response.DescribedGroup group) {
+    GroupType type = GroupType.of("classic", group.protocolType());
+    List<GroupMember> members =
+        convert(
+            group.members(),
+            member ->
+                new GroupMember(
+                    member.memberId(),
+                    member.groupInstanceId(),
+                    member.clientId(),
+                    member.clientHost(),
+                    type == GroupType.CLASSIC
+                        ? ClassicAssignmentParser.consumerPartitions(member.memberAssignment())
+                        : Map.of(),
+                    type == GroupType.CONNECT
+                        ? ClassicAssignmentParser.connectTasks(
+                            member.memberMetadata(), member.memberAssignment())
+                        : List.of()));
+    return new Result(
+        group.groupId(),
+        group.errorCode(),
+        new GroupDescription(group.groupState(), group.protocolData(), members));
+  }
+
+  private static Result consumerGroup(ConsumerGroupDescribe.Response.DescribedGroup group) {
+    List<GroupMember> members =
+        convert(
+            group.members(),
+            member ->
+                new GroupMember(
+                    member.memberId(),
+                    member.instanceId(),
+                    member.clientId(),
+                    member.clientHost(),
+                    GroupMember.byTopic(
+                        member.assignment().topicPartitions().stream()
+                            .flatMap(t -> GroupMember.partitionsOf(t.topicName(), t.partitions()))),
+                    List.of()));
+    return new Result(
+        group.groupId(),
+        group.errorCode(),
+        new GroupDescription(group.groupState(), group.assignorName(), members));
+  }
+
+  private static Result shareGroup(ShareGroupDescribe.Response.DescribedGroup group) {
+    List<GroupMember> members =
+        convert(
+            group.members(),
+            member ->
+                new GroupMember(
+                    member.memberId(),
+                    null,
+                    member.clientId(),
+                    member.clientHost(),
+                    GroupMember.byTopic(
+                        member.assignment().topicPartitions().stream()
+                            .flatMap(t -> GroupMember.partitionsOf(t.topicName(), t.partitions()))),
+                    List.of()));
+    return new Result(
+        group.groupId(),
+        group.errorCode(),
+        new GroupDescription(group.groupState(), group.assignorName(), members));
+  }
+
+  private static Result streamsGroup(StreamsGroupDescribe.Response.DescribedGroup group) {
+    Map<String, List<String>> inputTopics = inputTopicsBySubtopology(group.topology());
+    return new Result(
+        group.groupId(),
+        group.errorCode(),
+        new GroupDescription(
+            group.groupState(),
+            Objects.requireNonNullElse(group.assignorName(), ""),
+            convert(group.members(), member -> streamsMember(member, inputTopics))));
+  }
+
+  private static Map<String, List<String>> inputTopicsBySubtopology(
+      StreamsGroupDescribe.Response.@Nullable Topology topology) {
+    Map<String, List<String>> inputTopics = new HashMap<>();
+    if (topology != null && topology.subtopologies() != null) {
+      for (StreamsGroupDescribe.Response.Subtopology subtopology : topology.subtopologies()) {
+        List<String> topics = new ArrayList<>(subtopology.sourceTopics());
+        subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
+        inputTopics.put(subtopology.subtopologyId(), topics);
+      }
+    }
+    return inputTopics;
+  }
+
+  /**
+   * Converts a member of a streams group. An active task with partition number N consumes partition
+   * N of every input topic of its subtopology.
+   */
+  private static GroupMember streamsMember(
+      StreamsGroupDescribe.Response.Member member, Map<String, List<String>> inputTopics) {
+    StreamsGroupDescribe.Response.Assignment assignment = member.assignment();
+    Stream<PartitionId> partitions =
+        assignment.activeTasks().stream()
+            .flatMap(
+                tasks ->
+                    inputTopics.getOrDefault(tasks.subtopologyId(), List.of()).stream()
+                        .flatMap(topic -> GroupMember.partitionsOf(topic, tasks.partitions())));
+    List<String> tasks = new ArrayList<>();
+    addTaskIds(tasks, assignment.activeTasks(), "");
+    addTaskIds(tasks, assignment.standbyTasks(), " (standby)");
+    addTaskIds(tasks, assignment.warmupTasks(), " (warm-up)");
+    return new GroupMember(
+        member.memberId(),
+        member.instanceId(),
+        member.clientId(),
+        member.clientHost(),
+        GroupMember.byTopic(partitions),
+        tasks);
+  }
+
+  private static void addTaskIds(
+      List<String> target, List<StreamsGroupDescribe.Response.TaskIds> tasks, String suffix) {
+    for (StreamsGroupDescribe.Response.TaskIds ids : tasks) {
+      ids.partitions().forEach(p -> target.add(ids.subtopologyId() + "_" + p + suffix));
+    }
+  }
+
+  private static <T, R> List<R> convert(List<T> items, Function<T, R> conversion) {
+    return items.stream().map(conversion).toList();
+  }
+}

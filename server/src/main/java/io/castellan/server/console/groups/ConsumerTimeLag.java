@@ -1,0 +1,114 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * The age of the next record that a group has not consumed.
+ *
+ * @param estimated whether it comes from a {@link RecordAgeEstimator} and not from the record
+ *     itself
+ */
+record ConsumerTimeLag(long millis, boolean estimated) {
+  static final ConsumerTimeLag NONE = new ConsumerTimeLag(0, false);
+
+  private static final int READ_OPERATION = 3;
+
+  /**
+   * Returns the time lag of partitions, omitting those for which it cannot be found.
+   *
+   * @param offsets the offset of the next record, which must be below the end offset
+   */
+  static Map<PartitionId, ConsumerTimeLag> fetch(
+      KafkaClusterClient kafka, Map<PartitionId, Long> offsets) {
+    if (offsets.isEmpty()) {
+      return Map.of();
+    }
+    // Checking the permission first avoids an entry in the authorizer log for every denied Fetch.
+    List<Metadata.Response.Topic> topics = metadataWithPermissions(kafka, offsets.keySet());
+    Map<PartitionId, Integer> leaders = PartitionOffsetLookup.leaders(topics);
+    Map<PartitionId, Long> readable = new HashMap<>(offsets);
+    readable
+        .keySet()
+        .retainAll(
+            PartitionOffsetLookup.leaders(topics.stream().filter(ConsumerTimeLag::mayRead).toList())
+                .keySet());
+
+    Map<PartitionId, Long> timestamps = RecordTimestampReader.read(kafka, leaders, readable);
+    long nowMs = System.currentTimeMillis();
+    Map<PartitionId, ConsumerTimeLag> lags = new HashMap<>();
+    Map<PartitionId, RecordAgeEstimator> searches = new HashMap<>();
+    offsets.forEach(
+        (id, offset) -> {
+          Long timestamp = timestamps.get(id);
+          if (timestamp != null) {
+            lags.put(id, new ConsumerTimeLag(Math.max(0, nowMs - timestamp), false));
+          } else if (leaders.containsKey(id)) {
+            searches.put(id, new RecordAgeEstimator(offset, nowMs));
+          }
+        });
+    lags.putAll(estimate(kafka, leaders, searches));
+    return lags;
+  }
+
+  private static boolean mayRead(Metadata.Response.Topic topic) {
+    return (topic.topicAuthorizedOperations() & (1 << READ_OPERATION)) != 0;
+  }
+
+  private static List<Metadata.Response.Topic> metadataWithPermissions(
+      KafkaClusterClient kafka, Set<PartitionId> partitions) {
+    List<Metadata.Request.Topic> topics =
+        partitions.stream()
+            .map(id -> new Metadata.Request.Topic(Uuid.ZERO, id.topic()))
+            .distinct()
+            .toList();
+    return kafka
+        .sendToAnyBroker(
+            KafkaCall.byVersion(
+                    version -> new Metadata.Request(topics, false, false, version >= 8),
+                    Metadata.Response.class)
+                .since(4))
+        .topics();
+  }
+
+  /**
+   * Estimates the time lag of all partitions together. Each round of the binary searches sends one
+   * ListOffsets request to each leader.
+   */
+  private static Map<PartitionId, ConsumerTimeLag> estimate(
+      KafkaClusterClient kafka,
+      Map<PartitionId, Integer> leaders,
+      Map<PartitionId, RecordAgeEstimator> searches) {
+    Map<PartitionId, ConsumerTimeLag> lags = new HashMap<>();
+    Map<PartitionId, RecordAgeEstimator> pending = new HashMap<>(searches);
+    for (int round = 0; round < RecordAgeEstimator.MAX_LOOKUPS && !pending.isEmpty(); round++) {
+      Map<PartitionId, Long> timestamps = new HashMap<>();
+      pending.forEach((id, search) -> timestamps.put(id, search.nextTimestamp()));
+      Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> found =
+          PartitionOffsetLookup.search(kafka, leaders, timestamps, failure -> {});
+      pending.keySet().retainAll(found.keySet());
+      found.forEach(
+          (id, record) -> {
+            RecordAgeEstimator search = Objects.requireNonNull(pending.get(id));
+            search.accept(record.offset(), record.timestamp());
+            if (search.isDone()) {
+              pending.remove(id);
+              Long ageMs = search.ageMs();
+              if (ageMs != null) {
+                lags.put(id, new ConsumerTimeLag(ageMs, true));
+              }
+            }
+          });
+    }
+    return lags;
+  }
+}

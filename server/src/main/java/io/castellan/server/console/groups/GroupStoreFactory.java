@@ -1,0 +1,53 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.ConsoleSession;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** Opens the {@link GroupStore}s of a user. Thread-safe. */
+final class GroupStoreFactory {
+  /**
+   * How long group listings skip ZooKeeper after a ZooKeeper failure, so that not every page load
+   * waits for a timeout.
+   */
+  private static final long ZOOKEEPER_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  private final ConsoleConnectionContext cluster;
+  private volatile long zooKeeperRetryNanos = System.nanoTime();
+
+  GroupStoreFactory(ConsoleConnectionContext cluster) {
+    this.cluster = cluster;
+  }
+
+  /** Returns the store that an address refers to. */
+  GroupStore open(ConsoleSession session, ConsumerGroupUrlParameters address) {
+    return address.isInZooKeeper()
+        ? new ZooKeeperGroupStore(session.zooKeeper(cluster))
+        : new KafkaGroupStore(session.kafka());
+  }
+
+  /**
+   * Lists the groups in Kafka and in ZooKeeper. ZooKeeper is skipped if it is down or the user may
+   * not access it.
+   */
+  Map<ListedGroup, GroupStore> listAll(ConsoleSession session, Consumer<String> onFailure) {
+    Map<ListedGroup, GroupStore> groups = new LinkedHashMap<>();
+    GroupStore kafka = new KafkaGroupStore(session.kafka());
+    kafka.list(onFailure).forEach(group -> groups.put(group, kafka));
+    if (System.nanoTime() - zooKeeperRetryNanos >= 0 && session.mayUseZooKeeper(cluster)) {
+      try {
+        GroupStore zooKeeper = new ZooKeeperGroupStore(session.zooKeeper(cluster));
+        zooKeeper.list(onFailure).forEach(group -> groups.put(group, zooKeeper));
+      } catch (ConsoleException e) {
+        if (e.status() == 503) {
+          zooKeeperRetryNanos = System.nanoTime() + ZOOKEEPER_BACKOFF_NANOS;
+        }
+      }
+    }
+    return groups;
+  }
+}

@@ -1,0 +1,236 @@
+package io.castellan.server.console.health;
+
+import static io.castellan.server.console.health.ClusterProblemKind.ENSEMBLE_MEMBER_DOWN;
+import static io.castellan.server.console.health.ClusterProblemKind.HANGING_TRANSACTIONS;
+import static io.castellan.server.console.health.ClusterProblemKind.KAFKA_UNREACHABLE;
+import static io.castellan.server.console.health.ClusterProblemKind.LOG_DIR_FILLING;
+import static io.castellan.server.console.health.ClusterProblemKind.LOG_DIR_OFFLINE;
+import static io.castellan.server.console.health.ClusterProblemKind.NO_QUORUM;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.console.client.ClusterPermissions;
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.client.EnsembleStatus;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.SupportedApis;
+import io.castellan.server.console.client.ZooKeeperSession;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
+import io.castellan.server.console.history.ClusterMetricHistory;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Takes snapshots of a cluster for one user, and caches that user's expensive checks. A check that
+ * fails or is not permitted is recorded as skipped, and the others still run. Thread-safe.
+ */
+public final class ClusterHealthInspector implements AutoCloseable {
+  private static final String NEEDS_DESCRIBE = "This needs Describe permission on the cluster.";
+
+  private final ConsoleConnectionContext cluster;
+  private final @Nullable ZooKeeperSession zooKeeper;
+  private final GroupLagLookup lags;
+  private final HangingTransactionFinder transactions = new HangingTransactionFinder();
+  private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
+
+  /**
+   * Whether the user has Describe permission on the cluster, as last reported by a broker. The
+   * value is kept while no broker responds.
+   */
+  private volatile boolean mayDescribeCluster;
+
+  /** Creates an inspector. It connects to nothing until the first snapshot. */
+  public ClusterHealthInspector(ConsoleConnectionContext cluster, ClusterMetricHistory history) {
+    this.cluster = cluster;
+    lags = new GroupLagLookup(cluster.config(), history);
+    zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
+    mayDescribeCluster = !restrictsAccess();
+  }
+
+  private boolean restrictsAccess() {
+    ConsoleKafkaConnectionConfig access = cluster.config().kafka();
+    return access != null && access.restrictsAccess();
+  }
+
+  /**
+   * Takes a snapshot.
+   *
+   * @param kafka the user's client, or null if the console shows only ZooKeeper
+   * @throws ConsoleException if Kafka no longer accepts the user's credentials
+   */
+  public ClusterHealthSnapshot inspect(@Nullable KafkaClusterClient kafka) {
+    List<SkippedHealthCheck> skipped = new ArrayList<>();
+    if (kafka == null) {
+      return new ClusterHealthSnapshot(null, null, inspectZooKeeper(skipped), true, skipped);
+    }
+    try {
+      Metadata.Response metadata = kafka.allMetadata();
+      if (restrictsAccess()) {
+        mayDescribeCluster = ClusterPermissions.fetch(kafka).describe();
+      }
+      return withKafka(kafka, metadata, mayDescribeCluster);
+    } catch (ConsoleException e) {
+      if (e.status() == 401 && cluster.config().requiresLogin()) {
+        throw e;
+      }
+      return withoutKafka(e.getMessage());
+    }
+  }
+
+  /** Takes a snapshot of what can be checked while no broker responds. */
+  public ClusterHealthSnapshot withoutKafka(String failure) {
+    List<SkippedHealthCheck> skipped = new ArrayList<>();
+    EnumSet<ClusterProblemKind> unknown = EnumSet.complementOf(EnumSet.of(KAFKA_UNREACHABLE));
+    EnsembleHealth ensemble = mayDescribeCluster ? inspectZooKeeper(skipped) : null;
+    if (ensemble != null) {
+      unknown.removeAll(List.of(NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+    } else if (zooKeeper != null && !mayDescribeCluster) {
+      skipped.add(
+          new SkippedHealthCheck(
+              "ZooKeeper", "Only a broker can confirm that you may see the ensemble."));
+    }
+    skipped.add(
+        new SkippedHealthCheck(
+            "Brokers, partitions and groups", "No broker responds.", List.copyOf(unknown)));
+    String localReason = cluster.servers().reasonNotReady();
+    return new ClusterHealthSnapshot(
+        null,
+        localReason == null ? failure : failure + " This node is not ready: " + localReason + ".",
+        ensemble,
+        mayDescribeCluster,
+        skipped);
+  }
+
+  private ClusterHealthSnapshot withKafka(
+      KafkaClusterClient kafka, Metadata.Response metadata, boolean mayDescribe) {
+    List<SkippedHealthCheck> skipped = new ArrayList<>();
+    List<BrokerHealth> brokers = BrokerProbe.probeAll(kafka, metadata);
+    List<Integer> reachable =
+        brokers.stream()
+            .filter(broker -> broker.status() == BrokerHealth.Status.UP)
+            .map(BrokerHealth::id)
+            .toList();
+    EnsembleHealth ensemble = null;
+    List<HangingTransaction> hanging = List.of();
+    if (mayDescribe) {
+      ensemble = inspectEnsemble(kafka, reachable, skipped);
+      hanging = transactions.find(kafka, metadata, reachable, skipped);
+      noteUncheckedLogDirs(brokers, skipped);
+    } else {
+      skipped.add(
+          new SkippedHealthCheck(
+              "Disks, the ensemble and transactions",
+              NEEDS_DESCRIBE,
+              LOG_DIR_FILLING,
+              LOG_DIR_OFFLINE,
+              NO_QUORUM,
+              ENSEMBLE_MEMBER_DOWN,
+              HANGING_TRANSACTIONS));
+      skipped.add(
+          new SkippedHealthCheck(
+              "Topics and groups that you may not describe",
+              "A broker that is down appears only if it holds a replica of one of your topics."));
+    }
+    KafkaState state =
+        new KafkaState(
+            metadata,
+            controllerId(kafka, metadata, ensemble),
+            brokers,
+            MinIsrLookup.fetch(kafka, metadata, skipped),
+            hanging,
+            lags.fetch(kafka, metadata, skipped));
+    return new ClusterHealthSnapshot(state, null, ensemble, mayDescribe, skipped);
+  }
+
+  /**
+   * In KRaft mode, Apache Kafka's metadata names a random broker as the controller. The active
+   * controller is the leader of the metadata quorum. Castellan's metadata is always accurate.
+   */
+  private @Nullable Integer controllerId(
+      KafkaClusterClient kafka, Metadata.Response metadata, @Nullable EnsembleHealth ensemble) {
+    boolean isRemote = Objects.requireNonNull(cluster.config().kafka()).listenerName() == null;
+    if (isRemote && ensemble != null && ensemble.type() == EnsembleHealth.Type.KRAFT) {
+      Long leaderId = ensemble.leaderId();
+      return leaderId == null ? null : leaderId.intValue();
+    }
+    boolean isRandom =
+        isRemote && ensemble == null && SupportedApis.include(kafka, ApiKey.DESCRIBE_QUORUM);
+    return isRandom || metadata.controllerId() < 0 ? null : metadata.controllerId();
+  }
+
+  private static void noteUncheckedLogDirs(
+      List<BrokerHealth> brokers, List<SkippedHealthCheck> skipped) {
+    if (brokers.stream().anyMatch(broker -> broker.status() != BrokerHealth.Status.UP)) {
+      skipped.add(
+          new SkippedHealthCheck(
+              "Some disks",
+              "Only brokers that respond report their log directories.",
+              LOG_DIR_FILLING,
+              LOG_DIR_OFFLINE));
+    }
+    if (brokers.stream()
+        .flatMap(broker -> broker.logDirs().stream())
+        .anyMatch(directory -> directory.online() && directory.totalBytes() == null)) {
+      skipped.add(new SkippedHealthCheck("Disk space", "Brokers report it since Kafka 3.3."));
+    }
+  }
+
+  private @Nullable EnsembleHealth inspectEnsemble(
+      KafkaClusterClient kafka, List<Integer> reachable, List<SkippedHealthCheck> skipped) {
+    if (zooKeeper != null) {
+      return inspectZooKeeper(skipped);
+    }
+    try {
+      EnsembleHealth quorum = quorumProbe.describe(kafka, reachable);
+      if (!quorum.hasQuorum()) {
+        skipped.add(
+            new SkippedHealthCheck(
+                "Individual voters", "Only a leader knows their state.", ENSEMBLE_MEMBER_DOWN));
+      }
+      return quorum;
+    } catch (ConsoleException e) {
+      String reason =
+          e.status() == 501
+              ? "The cluster uses ZooKeeper. Start the console with --zookeeper to see it."
+              : e.getMessage();
+      skipped.add(new SkippedHealthCheck("The ensemble", reason, NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+      return null;
+    }
+  }
+
+  private @Nullable EnsembleHealth inspectZooKeeper(List<SkippedHealthCheck> skipped) {
+    if (zooKeeper == null) {
+      return null;
+    }
+    try {
+      EnsembleStatus status = EnsembleStatus.fetch(zooKeeper);
+      for (String warning : status.warnings()) {
+        skipped.add(new SkippedHealthCheck("Some ZooKeeper servers", warning));
+      }
+      if (!status.hasQuorum()) {
+        skipped.add(
+            new SkippedHealthCheck(
+                "Individual ZooKeeper servers",
+                "None can serve without a quorum.",
+                ENSEMBLE_MEMBER_DOWN));
+      }
+      return EnsembleHealth.of(status);
+    } catch (ConsoleException e) {
+      skipped.add(
+          new SkippedHealthCheck("ZooKeeper", e.getMessage(), NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+      return null;
+    }
+  }
+
+  @Override
+  public void close() {
+    if (zooKeeper != null) {
+      zooKeeper.close();
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state of a cluster at one moment, as far as one user may see it.
+ *
+ * @param kafka null if the console has no Kafka cluster, or if no broker responded
+ * @param kafkaFailure why no broker responded, or null
+ * @param ensemble null if the ensemble is not known or the user may not see it
+ * @param mayDescribeCluster whether the user has Describe permission on the cluster
+ */
+public record ClusterHealthSnapshot(
+    @Nullable KafkaState kafka,
+    @Nullable String kafkaFailure,
+    @Nullable EnsembleHealth ensemble,
+    boolean mayDescribeCluster,
+    List<SkippedHealthCheck> skipped) {
+
+  /**
+   * The state of a Kafka cluster.
+   *
+   * @param controllerId the active controller; null if there is none or the user cannot find out
+   * @param minIsr the {@code min.insync.replicas} of the topics that have under-replicated
+   *     partitions
+   * @param lags null if lag is not known
+   */
+  public record KafkaState(
+      Metadata.Response metadata,
+      @Nullable Integer controllerId,
+      List<BrokerHealth> brokers,
+      Map<String, Integer> minIsr,
+      List<HangingTransaction> hangingTransactions,
+      @Nullable List<SampledGroupLag> lags) {
+
+    /** Returns the address of a broker that responds, or a placeholder, for a shell command. */
+    public String bootstrapServer() {
+      for (BrokerHealth broker : brokers) {
+        String address = broker.address();
+        // A broker can advertise any text as its address, so skip addresses that would need shell
+        // quoting.
+        if (broker.status() == BrokerHealth.Status.UP
+            && address != null
+            && address.matches("[\\w.:\\[\\]-]+")) {
+          return address;
+        }
+      }
+      return "HOST:PORT";
+    }
+  }
+
+  /**
+   * Returns whether all checks for this kind of problem ran. Only then does a problem's absence
+   * mean that it is resolved.
+   */
+  public boolean isChecked(ClusterProblemKind kind) {
+    return skipped.stream().noneMatch(check -> check.kinds().contains(kind));
+  }
+}

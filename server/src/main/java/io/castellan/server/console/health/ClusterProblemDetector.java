@@ -1,0 +1,407 @@
+package io.castellan.server.console.health;
+
+import static io.castellan.server.console.common.DisplayFormat.bytes;
+import static io.castellan.server.console.common.DisplayFormat.count;
+import static io.castellan.server.console.common.DisplayFormat.duration;
+import static io.castellan.server.console.common.DisplayFormat.number;
+import static io.castellan.server.console.health.ClusterProblem.Severity.CRITICAL;
+import static io.castellan.server.console.health.ClusterProblem.Severity.WARNING;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.PartitionHealth;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
+import io.castellan.server.console.groups.ConsumerGroupUrlParameters;
+import io.castellan.server.console.groups.GroupType;
+import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
+import io.castellan.server.console.health.ClusterProblem.Link;
+import io.castellan.server.console.health.ClusterProblem.Severity;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the problems in a snapshot of a cluster. It does no I/O and reads no clock. */
+public final class ClusterProblemDetector {
+  /** The disk usage, in percent, at which a log directory is reported with a warning. */
+  public static final int DISK_WARNING_PERCENT = 85;
+
+  /** The disk usage, in percent, at which a log directory is reported as critical. */
+  public static final int DISK_CRITICAL_PERCENT = 95;
+
+  private static final int MAX_LINKS = 8;
+
+  private final List<ClusterProblem> problems = new ArrayList<>();
+
+  private ClusterProblemDetector() {}
+
+  /** Returns the problems, the most severe first, and causes before their effects. */
+  public static List<ClusterProblem> detect(ClusterHealthSnapshot snapshot) {
+    ClusterProblemDetector detector = new ClusterProblemDetector();
+    if (snapshot.ensemble() != null) {
+      detector.checkEnsemble(snapshot.ensemble());
+    }
+    if (snapshot.kafkaFailure() != null) {
+      detector.reportKafkaUnreachable(snapshot.kafkaFailure());
+    }
+    if (snapshot.kafka() != null) {
+      detector.checkKafka(snapshot.kafka());
+    }
+    return detector.problems.stream()
+        .sorted(Comparator.comparing(ClusterProblem::severity).thenComparing(ClusterProblem::kind))
+        .toList();
+  }
+
+  private void checkEnsemble(EnsembleHealth ensemble) {
+    boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;
+    List<Link> links =
+        isZooKeeper ? List.of(new Link("Ensemble", "/zookeeper/ensemble")) : List.of();
+    if (!ensemble.hasQuorum()) {
+      new Report(ClusterProblemKind.NO_QUORUM, "", CRITICAL)
+          .summary(isZooKeeper ? "ZooKeeper has no quorum" : "The metadata quorum has no leader")
+          .impact(
+              (isZooKeeper ? "ZooKeeper's clients cannot write. " : "")
+                  + "Kafka cannot elect leaders or change topics, and its metadata may be stale.")
+          .remedy(
+              isZooKeeper
+                  ? "Start a majority of the ensemble's servers. If they are running, check that"
+                      + " they reach each other on the ports of their server.N lines."
+                  : "Start a majority of the controllers. If they are running, check that they"
+                      + " reach each other at the addresses in controller.quorum.voters.")
+          .affects(links);
+      return;
+    }
+    for (EnsembleHealth.Member member : ensemble.members()) {
+      if (!member.role().isServing()) {
+        new Report(ClusterProblemKind.ENSEMBLE_MEMBER_DOWN, member.name(), WARNING)
+            .summary((isZooKeeper ? "ZooKeeper server " : "Voter ") + member.name() + " is down")
+            .impact(
+                "It is not serving ("
+                    + member.failure()
+                    + "). The others have a quorum, but tolerate fewer failures.")
+            .remedy(
+                "Start the server. If it is running, its log says why it cannot join the leader."
+                    + " Do not restart another member until it is back.")
+            .affects(links);
+      }
+    }
+  }
+
+  private void reportKafkaUnreachable(String failure) {
+    new Report(ClusterProblemKind.KAFKA_UNREACHABLE, "", CRITICAL)
+        .summary("Kafka is unreachable")
+        .impact(failure)
+        .remedy(
+            "Check that a broker is running and read its log. If it is running, check the address"
+                + " and the security protocol with which the console connects.")
+        .affects(List.of());
+  }
+
+  private void checkKafka(KafkaState kafka) {
+    if (kafka.metadata().controllerId() < 0) {
+      new Report(ClusterProblemKind.NO_CONTROLLER, "", CRITICAL)
+          .summary("The cluster has no controller")
+          .impact("No leaders are elected, and topics cannot be created or changed.")
+          .remedy(
+              "An election takes a few seconds. If this lasts, check that the ensemble has a quorum"
+                  + " and that the brokers reach it; their logs show failed connections.")
+          .affects(List.of(new Link("Brokers", "/brokers")));
+    }
+    Set<Integer> neededBrokers = checkPartitions(kafka);
+    for (BrokerHealth broker : kafka.brokers()) {
+      checkBroker(broker, neededBrokers.contains(broker.id()));
+      broker.logDirs().forEach(directory -> checkLogDir(broker, directory));
+    }
+    checkTransactions(kafka);
+    if (kafka.lags() != null) {
+      kafka.lags().stream()
+          .sorted(Comparator.comparingLong(SampledGroupLag::lag).reversed())
+          .forEach(this::checkLag);
+    }
+  }
+
+  /**
+   * Counts as Kafka's metrics do: a partition under its min ISR is also under-replicated, and one
+   * without a leader is neither.
+   *
+   * @return the brokers whose replicas are missing from partitions that reject writes
+   */
+  private Set<Integer> checkPartitions(KafkaState kafka) {
+    AffectedPartitions offline = new AffectedPartitions();
+    AffectedPartitions underMinIsr = new AffectedPartitions();
+    AffectedPartitions underReplicated = new AffectedPartitions();
+    for (Metadata.Response.Topic topic : kafka.metadata().topics()) {
+      String name = String.valueOf(topic.name());
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        PartitionHealth health = PartitionHealth.of(partition);
+        if (health == PartitionHealth.OFFLINE) {
+          // Only a replica of the last ISR can become the leader without losing records.
+          List<Integer> isr = partition.isrNodes();
+          offline.add(name, isr.isEmpty() ? partition.replicaNodes() : isr);
+        } else if (health == PartitionHealth.UNDER_REPLICATED) {
+          List<Integer> outOfSync = new ArrayList<>(partition.replicaNodes());
+          outOfSync.removeAll(partition.isrNodes());
+          underReplicated.add(name, outOfSync);
+          if (partition.isrNodes().size() < kafka.minIsr().getOrDefault(name, 1)) {
+            underMinIsr.add(name, outOfSync);
+          }
+        }
+      }
+    }
+    if (offline.total > 0) {
+      new Report(ClusterProblemKind.OFFLINE_PARTITIONS, "", CRITICAL)
+          .summary(offline.subject("has", "have") + " no leader")
+          .impact("Clients can neither produce to nor consume from such a partition.")
+          .remedy(
+              "Bring back the replicas on "
+                  + offline.brokerNames()
+                  + ". If their data is lost, an unclean leader election"
+                  + " (kafka-leader-election.sh --election-type unclean) lets an out-of-sync"
+                  + " replica lead, which loses the records that it lacks.")
+          .affects(offline.links());
+    }
+    if (underMinIsr.total > 0) {
+      new Report(ClusterProblemKind.UNDER_MIN_ISR, "", CRITICAL)
+          .summary(underMinIsr.subject("has", "have") + " too few in-sync replicas")
+          .impact("The ISR is smaller than min.insync.replicas, so producers with acks=all fail.")
+          .remedy(
+              "Bring back the replicas on "
+                  + underMinIsr.brokerNames()
+                  + ". To accept writes with less durability meanwhile, lower the topic's"
+                  + " min.insync.replicas.")
+          .affects(underMinIsr.links());
+    }
+    if (underReplicated.total > 0) {
+      new Report(ClusterProblemKind.UNDER_REPLICATED, "", WARNING)
+          .summary(underReplicated.subject("is", "are") + " under-replicated")
+          .impact("Some replicas are not in sync, so fewer failures can be tolerated.")
+          .remedy(
+              "Check "
+                  + underReplicated.brokerNames()
+                  + ". Replicas catch up by themselves after a restart or a reassignment. If they"
+                  + " do not, look at the disk, the network and any replication throttle.")
+          .affects(underReplicated.links());
+    }
+    Set<Integer> needed = new HashSet<>(offline.brokers);
+    needed.addAll(underMinIsr.brokers);
+    return needed;
+  }
+
+  private void checkBroker(BrokerHealth broker, boolean isNeededForWrites) {
+    String id = Integer.toString(broker.id());
+    if (broker.status() == BrokerHealth.Status.DOWN) {
+      new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
+          .summary("Broker " + id + " is down")
+          .impact(
+              "It holds "
+                  + count(broker.replicas(), "replica")
+                  + ", but is not registered with the cluster.")
+          .remedy(
+              "Start the broker; the end of its log says why it stopped. If it is gone for good,"
+                  + " start a new broker with the same id, or reassign its replicas.")
+          .affects(links(broker));
+    } else if (broker.status() == BrokerHealth.Status.UNREACHABLE) {
+      new Report(ClusterProblemKind.BROKER_UNREACHABLE, id, CRITICAL)
+          .summary("Broker " + id + " is unreachable at its advertised address " + broker.address())
+          .impact(broker.failure() + " Clients are sent to the same address.")
+          .remedy(
+              "Set the broker's advertised.listeners to an address that clients can reach, and"
+                  + " check DNS and firewalls. A broker that has just crashed also looks like this"
+                  + " until its session expires.")
+          .affects(links(broker));
+    }
+  }
+
+  private void checkLogDir(BrokerHealth broker, BrokerHealth.LogDir directory) {
+    String subject = broker.id() + ":" + directory.path();
+    Integer used = directory.usedPercent();
+    if (!directory.online()) {
+      new Report(ClusterProblemKind.LOG_DIR_OFFLINE, subject, CRITICAL)
+          .summary("A log directory of broker " + broker.id() + " is offline")
+          .impact("The replicas in " + directory.path() + " are unavailable.")
+          .remedy(
+              "The broker's log has the I/O error. Repair or replace the disk, or remove the"
+                  + " directory from log.dirs, and restart the broker.")
+          .affects(links(broker));
+    } else if (used != null && used >= DISK_WARNING_PERCENT) {
+      new Report(
+              ClusterProblemKind.LOG_DIR_FILLING,
+              subject,
+              used >= DISK_CRITICAL_PERCENT ? CRITICAL : WARNING)
+          .summary("A disk of broker " + broker.id() + " is " + used + "% full")
+          .impact(
+              directory.path()
+                  + " has "
+                  + bytes(directory.usableBytes())
+                  + " left. Produce requests fail once it is full.")
+          .remedy(
+              "Lower retention.ms or retention.bytes of the largest topics, reassign replicas to"
+                  + " other brokers, or enlarge the volume.")
+          .affects(List.of(links(broker).get(0), new Link("Largest topics", "/topics?sort=size")));
+    }
+  }
+
+  private static List<Link> links(BrokerHealth broker) {
+    return List.of(
+        new Link("Broker " + broker.id(), ConsoleUrlBuilder.path("brokers", broker.id())));
+  }
+
+  private void checkTransactions(KafkaState kafka) {
+    List<HangingTransaction> hanging = kafka.hangingTransactions();
+    if (hanging.isEmpty()) {
+      return;
+    }
+    HangingTransaction first = hanging.get(0);
+
+    new Report(ClusterProblemKind.HANGING_TRANSACTIONS, "", CRITICAL)
+        .summary(
+            count(hanging.size(), "transaction")
+                + (hanging.size() == 1 ? " is" : " are")
+                + " hanging")
+        .impact(
+            "No coordinator will end such a transaction, so read_committed consumers and log"
+                + " compaction cannot get past it.")
+        .remedy(
+            hanging.size() == 1
+                ? "Abort the transaction:"
+                : "Abort each of them; kafka-transactions.sh find-hanging lists them. The first:")
+        .command(
+            "kafka-transactions.sh --bootstrap-server "
+                + kafka.bootstrapServer()
+                + " abort --topic "
+                + first.partition().topic()
+                + " --partition "
+                + first.partition().partition()
+                + " --start-offset "
+                + first.startOffset())
+        .affects(
+            hanging.stream()
+                .map(HangingTransaction::partition)
+                .distinct()
+                .map(id -> new Link(id.toString(), ConsoleUrlBuilder.path("topics", id.topic())))
+                .toList());
+  }
+
+  private void checkLag(SampledGroupLag lag) {
+    String remedy =
+        "Check that the group's consumers are running and are not stuck on one partition. If they"
+            + " are too slow, add consumers, up to the number of partitions.";
+    ConsumerGroupUrlParameters group =
+        ConsumerGroupUrlParameters.of(lag.group(), GroupType.CLASSIC);
+    List<Link> links = List.of(new Link(group.displayName(), group.url()));
+    if (lag.threshold() != null && lag.lag() > lag.threshold()) {
+      new Report(ClusterProblemKind.HIGH_LAG, lag.group(), WARNING)
+          .summary("Group " + group.displayName() + " is " + count(lag.lag(), "record") + " behind")
+          .impact("Its configured threshold is " + number(lag.threshold()) + ".")
+          .remedy(remedy)
+          .affects(links);
+    }
+    if (lag.growth() > 0) {
+      new Report(ClusterProblemKind.GROWING_LAG, lag.group(), WARNING)
+          .summary("Group " + group.displayName() + " is falling behind")
+          .impact(
+              "Its lag has grown by "
+                  + count(lag.growth(), "record")
+                  + " in "
+                  + duration(lag.windowMs())
+                  + ", to "
+                  + number(lag.lag())
+                  + ".")
+          .remedy(remedy)
+          .affects(links);
+    }
+  }
+
+  /**
+   * The partitions that share a problem, such as being under-replicated, and the brokers that host
+   * their missing replicas.
+   */
+  private static final class AffectedPartitions {
+    private final Map<String, Integer> countByTopic = new TreeMap<>();
+    private final SortedSet<Integer> brokers = new TreeSet<>();
+    private int total;
+
+    void add(String topic, Collection<Integer> missingBrokers) {
+      total++;
+      countByTopic.merge(topic, 1, Integer::sum);
+      brokers.addAll(missingBrokers);
+    }
+
+    String subject(String singularVerb, String pluralVerb) {
+      return count(total, "partition") + " " + (total == 1 ? singularVerb : pluralVerb);
+    }
+
+    String brokerNames() {
+      return (brokers.size() == 1 ? "broker " : "brokers ")
+          + brokers.stream().map(String::valueOf).collect(Collectors.joining(", "));
+    }
+
+    /** Returns the topics, those with the most affected partitions first. */
+    List<Link> links() {
+      return countByTopic.entrySet().stream()
+          .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
+          .map(topic -> new Link(topic.getKey(), ConsoleUrlBuilder.path("topics", topic.getKey())))
+          .toList();
+    }
+  }
+
+  /** Builds a problem. {@link #affects} completes it and adds it to the result. */
+  private final class Report {
+    private final ClusterProblemKind kind;
+    private final String subject;
+    private final Severity severity;
+    private @Nullable String summary;
+    private @Nullable String impact;
+    private @Nullable String remedy;
+    private @Nullable String command;
+
+    Report(ClusterProblemKind kind, String subject, Severity severity) {
+      this.kind = kind;
+      this.subject = subject;
+      this.severity = severity;
+    }
+
+    Report summary(String text) {
+      summary = text;
+      return this;
+    }
+
+    Report impact(String text) {
+      impact = text;
+      return this;
+    }
+
+    Report remedy(String text) {
+      remedy = text;
+      return this;
+    }
+
+    Report command(String text) {
+      command = text;
+      return this;
+    }
+
+    void affects(List<Link> links) {
+      List<Link> shown = links.stream().limit(MAX_LINKS).toList();
+      problems.add(
+          new ClusterProblem(
+              kind,
+              subject,
+              severity,
+              Objects.requireNonNull(summary),
+              Objects.requireNonNull(impact),
+              Objects.requireNonNull(remedy),
+              command,
+              shown,
+              links.size() - shown.size()));
+    }
+  }
+}

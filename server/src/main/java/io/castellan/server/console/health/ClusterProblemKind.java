@@ -1,0 +1,45 @@
+package io.castellan.server.console.health;
+
+import java.util.Locale;
+
+/** The kinds of problems that the console detects. Causes are listed before their effects. */
+public enum ClusterProblemKind {
+  NO_QUORUM("Ensemble without a quorum"),
+  KAFKA_UNREACHABLE("Kafka unreachable"),
+  NO_CONTROLLER("No controller"),
+  BROKER_DOWN("Broker down"),
+  BROKER_UNREACHABLE("Unreachable advertised address"),
+  LOG_DIR_OFFLINE("Offline log directory"),
+  LOG_DIR_FILLING("Filling log directory"),
+  OFFLINE_PARTITIONS("Partitions without a leader"),
+  UNDER_MIN_ISR("Partitions under min ISR"),
+  ENSEMBLE_MEMBER_DOWN("Ensemble member down"),
+  UNDER_REPLICATED("Under-replicated partitions"),
+  HANGING_TRANSACTIONS("Hanging transactions"),
+  HIGH_LAG("Lag above its threshold"),
+  GROWING_LAG("Growing lag");
+
+  private final String label;
+
+  ClusterProblemKind(String label) {
+    this.label = label;
+  }
+
+  /** Returns the human-readable name of this kind of problem. */
+  public String label() {
+    return label;
+  }
+
+  /** Returns the name that config files and problem ids use, such as {@code broker_down}. */
+  public String configName() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+
+  /**
+   * Returns whether a problem of this kind is reported separately for each consumer group, with the
+   * group id as its subject.
+   */
+  public boolean isPerGroup() {
+    return this == HIGH_LAG || this == GROWING_LAG;
+  }
+}

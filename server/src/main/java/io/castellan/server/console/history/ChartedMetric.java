@@ -1,0 +1,33 @@
+package io.castellan.server.console.history;
+
+/** What a chart shows. */
+public enum ChartedMetric {
+  RECORDS_IN(Unit.RECORDS_PER_SECOND, true),
+  BYTES_IN(Unit.BYTES_PER_SECOND, true),
+  SIZE(Unit.BYTES, true),
+  UNHEALTHY_PARTITIONS(Unit.COUNT, false),
+  LIVE_BROKERS(Unit.COUNT, false),
+  LAG(Unit.RECORDS, true);
+
+  /** The unit of a chart's values. */
+  public enum Unit {
+    RECORDS_PER_SECOND,
+    BYTES_PER_SECOND,
+    BYTES,
+    RECORDS,
+    COUNT
+  }
+
+  final Unit unit;
+  private final boolean perTopic;
+
+  ChartedMetric(Unit unit, boolean perTopic) {
+    this.unit = unit;
+    this.perTopic = perTopic;
+  }
+
+  /** Returns whether the metric is also kept for each topic. */
+  boolean isPerTopic() {
+    return perTopic;
+  }
+}

@@ -1,0 +1,268 @@
+package io.castellan.server.console.history;
+
+import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.config.ConsoleMetricHistoryConfig;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.history.TimeSeriesKey.Measure;
+import io.castellan.server.lane.BoundedWorkerPool;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Samples the cluster in the background, with the console's own credentials, and keeps the results.
+ * Nothing here checks a viewer's permissions. Thread-safe.
+ *
+ * <p>The event loop only submits each sample to a worker thread. The client, the sampler and the
+ * store are created there on first use, so they do not slow the start of the servers. A cluster
+ * without topics is not sampled until someone opens the console, so an unused server stays small.
+ */
+public final class ClusterMetricHistory implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ClusterMetricHistory.class);
+
+  private static final long FIRST_SAMPLE_DELAY_MS = 5_000;
+
+  private final ConsoleConnectionContext cluster;
+  private final ConsoleMetricHistoryConfig config;
+  private final List<MetricSampleListener> listeners = new CopyOnWriteArrayList<>();
+  private final BoundedWorkerPool worker = new BoundedWorkerPool("console-history", 1, 1);
+  private volatile @Nullable KafkaClusterClient kafka;
+  private volatile @Nullable ClusterMetricSampler sampler;
+  private volatile @Nullable ClusterMetricSample latestSample;
+  private volatile @Nullable String failure;
+  private volatile boolean lacksPermissions;
+  private volatile boolean isConsoleOpened;
+  private volatile long lastSampleMs;
+
+  /** When a sample was last skipped because the cluster had no topics, or -1. */
+  private volatile long emptyAtMs = -1;
+
+  private @Nullable MetricHistoryStore store;
+  private boolean closed;
+
+  /**
+   * The incoming traffic of all topics that are not internal.
+   *
+   * @param bytesPerSecond null if the sizes of the logs are not known
+   */
+  public record Throughput(double recordsPerSecond, @Nullable Double bytesPerSecond) {}
+
+  private ClusterMetricHistory(ConsoleConnectionContext cluster) {
+    this.cluster = cluster;
+    this.config = cluster.config().history();
+  }
+
+  /**
+   * Starts sampling as soon as the local servers are ready. Sampling stops when the console's event
+   * loop shuts down.
+   */
+  public static ClusterMetricHistory start(ConsoleConnectionContext cluster) {
+    ClusterMetricHistory history = new ClusterMetricHistory(cluster);
+    long intervalMs = history.config.intervalMs();
+    cluster
+        .transport()
+        .eventLoops()
+        .scheduleAtFixedRate(
+            history::submitSample,
+            Math.min(FIRST_SAMPLE_DELAY_MS, intervalMs),
+            intervalMs,
+            TimeUnit.MILLISECONDS);
+    return history;
+  }
+
+  /**
+   * Takes a sample now if there is none yet. From now on, the cluster is sampled even if it has no
+   * topics.
+   */
+  public void onConsoleOpened() {
+    isConsoleOpened = true;
+    if (lastSampleMs == 0) {
+      submitSample();
+    }
+  }
+
+  /** Adds a listener. While there is one, the cluster is sampled even if history is disabled. */
+  public void addListener(MetricSampleListener listener) {
+    listeners.add(listener);
+  }
+
+  /**
+   * Returns the groups whose lag in a topic has kept growing, the largest lag first. It is empty
+   * until samples cover the window.
+   *
+   * @param window at least three sampling intervals, and at most 30 minutes
+   */
+  public List<GrowingConsumerLag> growingLags(Duration window) {
+    MetricHistoryStore current = isCurrent() ? store() : null;
+    if (current == null) {
+      return List.of();
+    }
+    long fromMs = lastSampleMs - window.toMillis();
+    MetricSampleTable lags = current.recentLags(fromMs);
+    boolean coversWindow = lags.rowCount() > 0 && lags.timeMs(0) < fromMs + 2 * config.intervalMs();
+    return coversWindow ? GrowingConsumerLag.find(lags) : List.of();
+  }
+
+  /** Returns the latest sample, or null if there is none yet or the last attempt failed. */
+  public @Nullable ClusterMetricSample latestSample() {
+    return latestSample;
+  }
+
+  /** Returns the traffic between the last two samples, or null if it is not known. */
+  public @Nullable Throughput latestThroughput() {
+    MetricHistoryStore current = isCurrent() ? store() : null;
+    if (current == null) {
+      return null;
+    }
+    Map<TimeSeriesKey, Float> latest = current.latest(key -> key.subject().isEmpty());
+    Float records = latest.get(TimeSeriesKey.ofCluster(Measure.RECORDS_IN));
+    Float bytes = latest.get(TimeSeriesKey.ofCluster(Measure.BYTES_IN));
+    return records == null
+        ? null
+        : new Throughput(records, bytes == null ? null : bytes.doubleValue());
+  }
+
+  private boolean isCurrent() {
+    return System.currentTimeMillis() - lastSampleMs < 3 * config.intervalMs();
+  }
+
+  ConsoleMetricHistoryConfig config() {
+    return config;
+  }
+
+  /** Returns why no history is collected and what to do about it, or null if it is collected. */
+  public @Nullable String reasonUnavailable() {
+    ConsoleKafkaConnectionConfig access = cluster.config().kafka();
+    if (!config.enabled()) {
+      return "History is off. Set castellan.console.history.enabled=true to collect it.";
+    }
+    return access != null && access.background() != null
+        ? null
+        : "History is off, because the console has no Kafka credentials of its own. Put them in a"
+            + " client properties file, and name it in castellan.console.command.config.";
+  }
+
+  /** Returns why recent history may be incomplete, or null. It names no topic or group. */
+  @Nullable String reasonIncomplete() {
+    String lastFailure = failure;
+    if (lastFailure != null) {
+      return "The last sample failed. " + lastFailure;
+    }
+    if (lacksPermissions) {
+      return "The console's own Kafka user needs Describe permission on the cluster, the topics"
+          + " and the groups. Its credentials are in castellan.console.command.config.";
+    }
+    MetricHistoryStore current = store();
+    return current != null && current.dropsSeries()
+        ? "The cluster has more topics and groups than the history can hold."
+        : null;
+  }
+
+  /** Returns the store, or null while the broker may still be preparing its log directories. */
+  synchronized @Nullable MetricHistoryStore store() {
+    if (store == null && !closed && cluster.servers().reasonNotReady() == null) {
+      store = MetricHistoryStore.open(config);
+    }
+    return store;
+  }
+
+  private void submitSample() {
+    ConsoleKafkaConnectionConfig access = cluster.config().kafka();
+    KafkaClientSecurityConfig security = access == null ? null : access.background();
+    if (access == null || security == null || (!config.enabled() && listeners.isEmpty())) {
+      return;
+    }
+    if (!isConsoleOpened && listeners.isEmpty() && cluster.servers().isClusterEmpty()) {
+      emptyAtMs = System.currentTimeMillis();
+    } else {
+      worker.tryExecute(() -> sample(security, access.restrictsAccess()));
+    }
+  }
+
+  private void sample(KafkaClientSecurityConfig security, boolean restricted) {
+    MetricHistoryStore target = store();
+    long nowMs = System.currentTimeMillis();
+    // After a pause, the scheduler runs all missed samples back to back. Skip them, because rates
+    // over such short intervals would be noise.
+    if (target == null || Math.abs(nowMs - lastSampleMs) < config.intervalMs() / 2) {
+      return;
+    }
+    try {
+      KafkaClusterClient client = kafka;
+      if (client == null) {
+        client = cluster.kafkaClients().create(security);
+        kafka = client;
+        sampler = new ClusterMetricSampler(client, restricted, emptyAtMs);
+      }
+      ClusterMetricSampler.Result result = Objects.requireNonNull(sampler).sample(nowMs);
+      target.append(nowMs, result.values());
+      lastSampleMs = nowMs;
+      latestSample = result.sample();
+      lacksPermissions = !result.mayDescribeCluster();
+      failure = null;
+      notifyListeners(
+          listener -> listener.onSample(result.sample(), Objects.requireNonNull(kafka)));
+    } catch (IOException | RuntimeException e) {
+      onFailure(nowMs, e);
+    }
+  }
+
+  private void onFailure(long nowMs, Exception e) {
+    if (Thread.currentThread().isInterrupted()) {
+      return; // The console is shutting down.
+    }
+    String reason =
+        e instanceof ConsoleException refused
+            ? refused.getMessage()
+            : "The server's log has the details.";
+    // Do not log the failure while a local server is not ready, for example during shutdown. That
+    // server logs the reason itself.
+    if (failure == null && cluster.servers().reasonNotReady() == null) {
+      log.warn(
+          "Failed to sample the cluster for the console's history reason=[{}]", e.getMessage());
+      log.debug("Sampling failed", e);
+    }
+    failure = reason;
+    latestSample = null;
+    notifyListeners(listener -> listener.onFailure(nowMs, reason));
+  }
+
+  private void notifyListeners(Consumer<MetricSampleListener> notification) {
+    for (MetricSampleListener listener : listeners) {
+      try {
+        notification.accept(listener);
+      } catch (RuntimeException e) {
+        if (!Thread.currentThread().isInterrupted()) {
+          log.warn(
+              "Failed to process a cluster sample listener={}", listener.getClass().getName(), e);
+        }
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    worker.close();
+    KafkaClusterClient client = kafka;
+    if (client != null) {
+      client.close();
+    }
+    synchronized (this) {
+      closed = true;
+      if (store != null) {
+        store.close();
+      }
+    }
+  }
+}

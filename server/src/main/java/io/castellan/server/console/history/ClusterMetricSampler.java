@@ -1,0 +1,195 @@
+package io.castellan.server.console.history;
+
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.ClusterPermissions;
+import io.castellan.server.console.client.CommittedOffsets;
+import io.castellan.server.console.client.GroupListingWithCoordinator;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.LogDirUsage;
+import io.castellan.server.console.client.PartitionHealth;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.history.TimeSeriesKey.Measure;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Takes samples of a cluster with the requests of an admin client. Not thread-safe. */
+final class ClusterMetricSampler {
+  /**
+   * Limits the memory that the name of a lag series takes, because Kafka allows group ids of up to
+   * 32 KB.
+   */
+  private static final int MAX_GROUP_ID_LENGTH = 255;
+
+  private final KafkaClusterClient kafka;
+  private final boolean restricted;
+  private final TopicTrafficTracker traffic;
+
+  /**
+   * A sample of the cluster, and the values to store in the history.
+   *
+   * @param values the value of each time series, the most important series first
+   * @param mayDescribeCluster whether the sampling user has Describe permission on the cluster
+   */
+  record Result(
+      ClusterMetricSample sample, Map<TimeSeriesKey, Float> values, boolean mayDescribeCluster) {}
+
+  /**
+   * Creates a sampler.
+   *
+   * @param restricted whether the cluster may deny the client's requests for lack of permission
+   * @param emptyAtMs a recent time at which the cluster had no topics, or -1
+   */
+  ClusterMetricSampler(KafkaClusterClient kafka, boolean restricted, long emptyAtMs) {
+    this.kafka = kafka;
+    this.restricted = restricted;
+    traffic = new TopicTrafficTracker(emptyAtMs);
+  }
+
+  /**
+   * Takes a sample. A value that a failure makes unreliable is left out, and shows as a gap.
+   *
+   * @throws ConsoleException if no broker responds
+   */
+  Result sample(long nowMs) {
+    Metadata.Response metadata = kafka.allMetadata();
+    List<Integer> brokerIds =
+        metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList();
+    if (brokerIds.isEmpty()) {
+      throw ConsoleException.unavailable("The broker has not received the cluster's metadata yet.");
+    }
+    boolean mayDescribeCluster = !restricted || ClusterPermissions.fetch(kafka).describe();
+    List<String> warnings = new ArrayList<>();
+    LogDirUsage logDirs =
+        LogDirUsage.fetch(kafka, mayDescribeCluster ? brokerIds : List.of(), null, warnings::add);
+    Map<PartitionId, Long> sizes = logDirs.partitionSizes();
+    Map<String, PartitionTrafficEstimator.Rate> rates =
+        traffic.update(kafka, nowMs, metadata.topics(), sizes, warnings::add);
+    Map<String, Map<String, Long>> lags =
+        metadata.topics().isEmpty() ? Map.of() : fetchLags(brokerIds, warnings::add);
+
+    Map<TimeSeriesKey, Float> values = new LinkedHashMap<>();
+    putHealth(values, metadata);
+    putBrokerSizes(values, logDirs, brokerIds.size());
+    PartitionTrafficEstimator.Rate total = PartitionTrafficEstimator.Rate.ZERO;
+    for (Metadata.Response.Topic topic : metadata.topics()) {
+      if (!topic.isInternal()) {
+        total = total.plus(rates.getOrDefault(topic.name(), PartitionTrafficEstimator.Rate.ZERO));
+      }
+    }
+    // Without Describe permission on the cluster, the user may see only a few of the topics, so the
+    // total rate counts as unknown.
+    putRate(values, "", mayDescribeCluster ? total : PartitionTrafficEstimator.Rate.UNKNOWN);
+    putLags(values, lags);
+    putTopics(values, rates, sizes);
+    return new Result(
+        new ClusterMetricSample(nowMs, metadata, logDirs, lags, warnings),
+        values,
+        mayDescribeCluster);
+  }
+
+  private Map<String, Map<String, Long>> fetchLags(
+      List<Integer> brokerIds, Consumer<String> onFailure) {
+    Map<String, Map<String, Long>> lags = new TreeMap<>();
+    CommittedOffsets.forEach(
+        kafka,
+        GroupListingWithCoordinator.list(kafka, brokerIds, onFailure),
+        (group, positions) ->
+            positions.forEach(
+                (partition, position) -> {
+                  long endOffset = traffic.endOffset(partition);
+                  if (endOffset >= 0) {
+                    lags.computeIfAbsent(group, id -> new TreeMap<>())
+                        .merge(partition.topic(), position.lag(endOffset), Long::sum);
+                  }
+                }),
+        onFailure);
+    return lags;
+  }
+
+  private static void putHealth(Map<TimeSeriesKey, Float> values, Metadata.Response metadata) {
+    int underReplicated = 0;
+    int offline = 0;
+    for (Metadata.Response.Topic topic : metadata.topics()) {
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        PartitionHealth health = PartitionHealth.of(partition);
+        underReplicated += health == PartitionHealth.UNDER_REPLICATED ? 1 : 0;
+        offline += health == PartitionHealth.OFFLINE ? 1 : 0;
+      }
+    }
+    put(values, TimeSeriesKey.ofCluster(Measure.LIVE_BROKERS), metadata.brokers().size());
+    put(values, TimeSeriesKey.ofCluster(Measure.UNDER_REPLICATED_PARTITIONS), underReplicated);
+    put(values, TimeSeriesKey.ofCluster(Measure.OFFLINE_PARTITIONS), offline);
+  }
+
+  private static void putBrokerSizes(
+      Map<TimeSeriesKey, Float> values, LogDirUsage logDirs, int liveBrokers) {
+    long total = 0;
+    for (Map.Entry<Integer, List<DescribeLogDirs.Response.Result>> broker :
+        logDirs.byBroker().entrySet()) {
+      long size =
+          broker.getValue().stream()
+              .flatMap(directory -> directory.topics().stream())
+              .flatMap(topic -> topic.partitions().stream())
+              .mapToLong(DescribeLogDirs.Response.Partition::partitionSize)
+              .sum();
+      put(values, TimeSeriesKey.of(Measure.BROKER_SIZE, broker.getKey().toString()), (double) size);
+      total += size;
+    }
+    if (logDirs.byBroker().size() == liveBrokers) {
+      put(values, TimeSeriesKey.ofCluster(Measure.SIZE), (double) total);
+    }
+  }
+
+  private static void putLags(
+      Map<TimeSeriesKey, Float> values, Map<String, Map<String, Long>> lags) {
+    lags.forEach(
+        (group, topics) -> {
+          if (group.length() <= MAX_GROUP_ID_LENGTH) {
+            topics.forEach(
+                (topic, lag) -> values.put(TimeSeriesKey.ofLag(group, topic), lag.floatValue()));
+          }
+        });
+  }
+
+  /** Puts the busiest topics first, so that idle ones are dropped if there are too many. */
+  private static void putTopics(
+      Map<TimeSeriesKey, Float> values,
+      Map<String, PartitionTrafficEstimator.Rate> rates,
+      Map<PartitionId, Long> sizes) {
+    Map<String, Double> topicSizes = new HashMap<>();
+    sizes.forEach((id, size) -> topicSizes.merge(id.topic(), size.doubleValue(), Double::sum));
+    rates.entrySet().stream()
+        .sorted(Comparator.comparingDouble(topic -> -topic.getValue().records()))
+        .forEachOrdered(
+            topic -> {
+              String name = topic.getKey();
+              putRate(values, name, topic.getValue());
+              put(
+                  values,
+                  TimeSeriesKey.of(Measure.SIZE, name),
+                  topicSizes.getOrDefault(name, Double.NaN));
+            });
+  }
+
+  private static void putRate(
+      Map<TimeSeriesKey, Float> values, String subject, PartitionTrafficEstimator.Rate rate) {
+    put(values, TimeSeriesKey.of(Measure.RECORDS_IN, subject), rate.records());
+    put(values, TimeSeriesKey.of(Measure.BYTES_IN, subject), rate.bytes());
+  }
+
+  /**
+   * Stores the value even if it is NaN, so that the series keeps its place when the number of
+   * series is limited.
+   */
+  private static void put(Map<TimeSeriesKey, Float> values, TimeSeriesKey key, double value) {
+    values.put(key, (float) value);
+  }
+}

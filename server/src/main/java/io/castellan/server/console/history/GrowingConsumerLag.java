@@ -1,0 +1,55 @@
+package io.castellan.server.console.history;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.DoubleSummaryStatistics;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * A group that keeps falling behind in a topic.
+ *
+ * @param fromLag the lowest lag, in records, in the first third of the window
+ * @param toLag the lag in the latest sample
+ */
+public record GrowingConsumerLag(String group, String topic, long fromLag, long toLag) {
+
+  /**
+   * Returns the series that grew throughout a window, the largest lag first.
+   *
+   * <p>The lag of a healthy group rises and falls with every commit. The window is therefore split
+   * into thirds: the lowest lag must rise from each third to the next, and in the last third it
+   * must exceed every lag of the first.
+   */
+  static List<GrowingConsumerLag> find(MetricSampleTable lags) {
+    int rows = lags.rowCount();
+    if (rows < 3) {
+      return List.of();
+    }
+    List<GrowingConsumerLag> growing = new ArrayList<>();
+    for (TimeSeriesKey key : lags.keys()) {
+      DoubleSummaryStatistics first = statistics(lags, key, 0, rows / 3);
+      DoubleSummaryStatistics middle = statistics(lags, key, rows / 3, rows - rows / 3);
+      DoubleSummaryStatistics last = statistics(lags, key, rows - rows / 3, rows);
+      float latest = lags.get(rows - 1, key);
+      if (!Float.isNaN(latest)
+          && first.getMin() < middle.getMin()
+          && middle.getMin() < last.getMin()
+          && first.getMax() < last.getMin()) {
+        growing.add(
+            new GrowingConsumerLag(
+                key.subject(), key.topic(), (long) first.getMin(), (long) latest));
+      }
+    }
+    growing.sort(Comparator.comparingLong(GrowingConsumerLag::toLag).reversed());
+    return growing;
+  }
+
+  private static DoubleSummaryStatistics statistics(
+      MetricSampleTable lags, TimeSeriesKey key, int fromRow, int toRow) {
+    return IntStream.range(fromRow, toRow)
+        .mapToDouble(row -> lags.get(row, key))
+        .filter(value -> !Double.isNaN(value))
+        .summaryStatistics();
+  }
+}

@@ -1,0 +1,60 @@
+package io.castellan.server.console.history;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.OpenApiDescription;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The parameters of a request for one chart. If no topic, group or broker is given, the chart
+ * covers the whole cluster.
+ */
+public record MetricChartQuery(
+    ChartedMetric metric,
+    @OpenApiDescription("Limits records_in, bytes_in, size or lag to a topic")
+        @Nullable String topic,
+    @OpenApiDescription("Limits lag to a group") @Nullable String group,
+    @OpenApiDescription("Limits size to a broker") @Nullable Integer broker,
+    @OpenApiDescription("How far back to go, such as 30m, 6h or 15d. The default is 1h")
+        @Nullable String range) {
+
+  private static final Pattern RANGE = Pattern.compile("([1-9]\\d{0,3})([mhd])");
+
+  /** The longest name that the Kafka protocol can carry, at three bytes per character. */
+  private static final int MAX_NAME_LENGTH = Short.MAX_VALUE / 3;
+
+  /** Rejects parameters that do not apply to the metric. */
+  void validate() {
+    if (topic != null && !metric.isPerTopic()) {
+      throw ConsoleException.badRequest(
+          "topic applies only to records_in, bytes_in, size and lag.");
+    }
+    if (group != null && metric != ChartedMetric.LAG) {
+      throw ConsoleException.badRequest("group applies only to lag.");
+    }
+    if (broker != null && (metric != ChartedMetric.SIZE || topic != null)) {
+      throw ConsoleException.badRequest(
+          "broker applies only to size, and not together with topic.");
+    }
+    if (group != null && group.length() > MAX_NAME_LENGTH) {
+      throw ConsoleException.badRequest("group is too long.");
+    }
+  }
+
+  long rangeMs() {
+    Matcher parts = RANGE.matcher(range == null ? "1h" : range);
+    if (!parts.matches()) {
+      throw ConsoleException.badRequest(
+          "range must be a number of minutes, hours or days, such as 30m, 6h or 15d.");
+    }
+    TimeUnit unit =
+        switch (parts.group(2)) {
+          case "m" -> TimeUnit.MINUTES;
+          case "h" -> TimeUnit.HOURS;
+          default -> TimeUnit.DAYS;
+        };
+    return unit.toMillis(Long.parseLong(parts.group(1)));
+  }
+}

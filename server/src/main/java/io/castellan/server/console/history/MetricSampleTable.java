@@ -1,0 +1,224 @@
+package io.castellan.server.console.history;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/**
+ * Samples of many series, with one column per series and one row per time. A value takes four
+ * bytes, and is NaN if it was not sampled. Not thread-safe.
+ *
+ * <p>Columns are only ever appended, and a row is as long as the table was wide when the row was
+ * added. The serialized form of a row therefore starts with the columns that are new in it.
+ */
+final class MetricSampleTable {
+  private final List<TimeSeriesKey> keys = new ArrayList<>();
+  private final Map<TimeSeriesKey, Integer> columns = new HashMap<>();
+  private final List<Row> rows = new ArrayList<>();
+  private long valueCount;
+
+  /** The values of all series at one timestamp. A row is immutable once it is in a table. */
+  private static final class Row {
+    final long timeMs;
+    final float[] values;
+
+    Row(long timeMs, float[] values) {
+      this.timeMs = timeMs;
+      this.values = values;
+    }
+
+    float get(int column) {
+      return column < values.length ? values[column] : Float.NaN;
+    }
+  }
+
+  List<TimeSeriesKey> keys() {
+    return Collections.unmodifiableList(keys);
+  }
+
+  int rowCount() {
+    return rows.size();
+  }
+
+  long valueCount() {
+    return valueCount;
+  }
+
+  long timeMs(int row) {
+    return rows.get(row).timeMs;
+  }
+
+  /** Returns the value of a series in the given row, or NaN if it was not sampled. */
+  float get(int row, TimeSeriesKey key) {
+    Integer column = columns.get(key);
+    return column == null ? Float.NaN : rows.get(row).get(column);
+  }
+
+  /**
+   * Appends a row. New series get a column in the map's order, up to a limit.
+   *
+   * @return how many values were dropped because of that limit
+   */
+  int append(long timeMs, Map<TimeSeriesKey, Float> values, int maxColumns) {
+    for (TimeSeriesKey key : values.keySet()) {
+      if (keys.size() < maxColumns) {
+        columnOf(key);
+      }
+    }
+    float[] row = appendEmptyRow(timeMs);
+    int dropped = 0;
+    for (Map.Entry<TimeSeriesKey, Float> value : values.entrySet()) {
+      Integer column = columns.get(value.getKey());
+      if (column == null) {
+        dropped++;
+      } else {
+        row[column] = value.getValue();
+      }
+    }
+    return dropped;
+  }
+
+  /** Appends the rows of another table from {@code fromMs} up to, but excluding, {@code toMs}. */
+  MetricSampleTable appendRows(MetricSampleTable other, long fromMs, long toMs) {
+    int[] targets = other.keys.stream().mapToInt(this::columnOf).toArray();
+    for (Row row : other.rows) {
+      if (row.timeMs >= fromMs && row.timeMs < toMs) {
+        float[] copy = appendEmptyRow(row.timeMs);
+        for (int column = 0; column < row.values.length; column++) {
+          copy[targets[column]] = row.values[column];
+        }
+      }
+    }
+    return this;
+  }
+
+  /** Returns a table with only the matching columns. */
+  MetricSampleTable select(Predicate<TimeSeriesKey> filter) {
+    List<TimeSeriesKey> selected = keys.stream().filter(filter).toList();
+    return project(selected, selected.stream().map(key -> new int[] {columnOf(key)}).toList());
+  }
+
+  /**
+   * Returns a table with one column for each selection, which holds the sum of the selected series.
+   */
+  MetricSampleTable sum(List<ChartLineDefinition> selections) {
+    List<int[]> sources = new ArrayList<>();
+    for (ChartLineDefinition selection : selections) {
+      sources.add(keys.stream().filter(selection.sources()).mapToInt(this::columnOf).toArray());
+    }
+    return project(selections.stream().map(ChartLineDefinition::key).toList(), sources);
+  }
+
+  private MetricSampleTable project(List<TimeSeriesKey> targets, List<int[]> sources) {
+    MetricSampleTable result = new MetricSampleTable();
+    targets.forEach(result::columnOf);
+    for (Row row : rows) {
+      float[] sums = result.appendEmptyRow(row.timeMs);
+      for (int target = 0; target < sums.length; target++) {
+        for (int source : sources.get(target)) {
+          float value = row.get(source);
+          if (!Float.isNaN(value)) {
+            sums[target] = Float.isNaN(sums[target]) ? value : sums[target] + value;
+          }
+        }
+      }
+    }
+    return result;
+  }
+
+  /**
+   * Merges the samples of each {@code stepMs} interval into one row, timestamped at the interval's
+   * start. The result is sorted by time and omits intervals without samples.
+   */
+  MetricSampleTable downsample(long stepMs) {
+    Map<Long, List<Row>> steps = new TreeMap<>();
+    for (Row row : rows) {
+      steps.computeIfAbsent(row.timeMs / stepMs * stepMs, start -> new ArrayList<>()).add(row);
+    }
+    MetricSampleTable result = new MetricSampleTable();
+    keys.forEach(result::columnOf);
+    steps.forEach(
+        (startMs, samples) -> {
+          float[] combined = result.appendEmptyRow(startMs);
+          for (int column = 0; column < combined.length; column++) {
+            combined[column] = combine(samples, column);
+          }
+        });
+    return result;
+  }
+
+  private float combine(List<Row> samples, int column) {
+    float min = Float.POSITIVE_INFINITY;
+    float max = Float.NEGATIVE_INFINITY;
+    double sum = 0;
+    int count = 0;
+    for (Row sample : samples) {
+      float value = sample.get(column);
+      if (!Float.isNaN(value)) {
+        min = Math.min(min, value);
+        max = Math.max(max, value);
+        sum += value;
+        count++;
+      }
+    }
+    return count == 0 ? Float.NaN : keys.get(column).downsample(min, (float) (sum / count), max);
+  }
+
+  /**
+   * Serializes one row. Rows must be read back in order, because a row names only the columns that
+   * it adds.
+   */
+  void writeRow(int index, DataOutputStream out) throws IOException {
+    Row row = rows.get(index);
+    out.writeLong(row.timeMs);
+    out.writeInt(row.values.length);
+    int knownColumns = index == 0 ? 0 : rows.get(index - 1).values.length;
+    for (TimeSeriesKey key : keys.subList(knownColumns, row.values.length)) {
+      out.writeUTF(key.measure().name());
+      out.writeUTF(key.subject());
+      out.writeUTF(key.topic());
+    }
+    ByteBuffer values = ByteBuffer.allocate(row.values.length * Float.BYTES);
+    values.asFloatBuffer().put(row.values);
+    out.write(values.array());
+  }
+
+  /** Appends a row that {@link #writeRow} wrote. The caller has verified its checksum. */
+  void readRow(DataInputStream in) throws IOException {
+    long timeMs = in.readLong();
+    int width = in.readInt();
+    while (keys.size() < width) {
+      columnOf(
+          new TimeSeriesKey(
+              TimeSeriesKey.Measure.valueOf(in.readUTF()), in.readUTF(), in.readUTF()));
+    }
+    ByteBuffer.wrap(in.readNBytes(width * Float.BYTES)).asFloatBuffer().get(appendEmptyRow(timeMs));
+  }
+
+  private int columnOf(TimeSeriesKey key) {
+    Integer column = columns.get(key);
+    if (column == null) {
+      column = keys.size();
+      columns.put(key, column);
+      keys.add(key);
+    }
+    return column;
+  }
+
+  private float[] appendEmptyRow(long timeMs) {
+    float[] values = new float[keys.size()];
+    Arrays.fill(values, Float.NaN);
+    rows.add(new Row(timeMs, values));
+    valueCount += values.length;
+    return values;
+  }
+}

@@ -1,0 +1,60 @@
+package io.castellan.server.console.history;
+
+/**
+ * Derives one partition's incoming traffic from its end offset and its size, which are all that a
+ * client can see. Not thread-safe.
+ *
+ * <p>The bytes are an estimate. They are the growth of the log, or, when retention or compaction
+ * has shrunk the log, the new records at the last known size per record.
+ */
+final class PartitionTrafficEstimator {
+  /** Stands for a size that the brokers did not report. */
+  static final long UNKNOWN_SIZE = -1;
+
+  private long timeMs;
+  private long endOffset;
+  private long sizeBytes;
+  private double bytesPerRecord;
+
+  /** Traffic per second. The bytes are NaN if the size is not known. */
+  record Rate(double records, double bytes) {
+    static final Rate ZERO = new Rate(0, 0);
+    static final Rate UNKNOWN = new Rate(Double.NaN, Double.NaN);
+
+    Rate plus(Rate other) {
+      return new Rate(records + other.records, bytes + other.bytes);
+    }
+  }
+
+  PartitionTrafficEstimator(long timeMs, long endOffset, long sizeBytes) {
+    this.timeMs = timeMs;
+    this.endOffset = endOffset;
+    this.sizeBytes = sizeBytes;
+  }
+
+  long endOffset() {
+    return endOffset;
+  }
+
+  /** Records the partition's new state, and returns its traffic since the previous one. */
+  Rate advance(long nowMs, long newEndOffset, long newSizeBytes) {
+    double seconds = nowMs > timeMs ? (nowMs - timeMs) / 1000.0 : Double.NaN;
+    // The end offset falls after a truncation, or when the topic was deleted and created again.
+    long records = Math.max(0, newEndOffset - endOffset);
+    timeMs = nowMs;
+    endOffset = newEndOffset;
+    return new Rate(records / seconds, bytesAppended(records, newSizeBytes) / seconds);
+  }
+
+  private double bytesAppended(long records, long newSizeBytes) {
+    if (newSizeBytes == UNKNOWN_SIZE) {
+      return Double.NaN;
+    }
+    double growth = sizeBytes == UNKNOWN_SIZE ? Double.NaN : (double) (newSizeBytes - sizeBytes);
+    sizeBytes = newSizeBytes;
+    if (growth > 0 && records > 0) {
+      bytesPerRecord = growth / (double) records;
+    }
+    return growth < 0 ? (double) records * bytesPerRecord : growth;
+  }
+}

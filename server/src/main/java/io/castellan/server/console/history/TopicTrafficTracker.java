@@ -1,0 +1,106 @@
+package io.castellan.server.console.history;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+
+/** Turns successive end offsets and sizes into each topic's incoming traffic. Not thread-safe. */
+final class TopicTrafficTracker {
+  private Map<PartitionId, PartitionTrafficEstimator> partitions = new HashMap<>();
+
+  /** The time of the previous sample, or -1. */
+  private long previousMs;
+
+  /**
+   * Creates a tracker.
+   *
+   * @param emptyAtMs a recent time at which the cluster had no topics, or -1
+   */
+  TopicTrafficTracker(long emptyAtMs) {
+    previousMs = emptyAtMs;
+  }
+
+  /**
+   * Fetches the end offsets, and returns each topic's traffic since the previous call.
+   *
+   * @param onFailure receives the message for each broker that did not respond
+   */
+  Map<String, PartitionTrafficEstimator.Rate> update(
+      KafkaClusterClient kafka,
+      long nowMs,
+      List<Metadata.Response.Topic> topics,
+      Map<PartitionId, Long> sizes,
+      Consumer<String> onFailure) {
+    Map<PartitionId, Long> endOffsets =
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, onFailure);
+    if (previousMs >= 0) {
+      trackNewPartitions(kafka, topics, endOffsets, sizes, onFailure);
+    }
+    Map<PartitionId, PartitionTrafficEstimator> existing = new HashMap<>();
+    Map<String, PartitionTrafficEstimator.Rate> rates = new HashMap<>();
+    for (Metadata.Response.Topic topic : topics) {
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        PartitionId id = new PartitionId(String.valueOf(topic.name()), partition.partitionIndex());
+        Long endOffset = endOffsets.get(id);
+        long size = sizes.getOrDefault(id, PartitionTrafficEstimator.UNKNOWN_SIZE);
+        PartitionTrafficEstimator progress = partitions.get(id);
+        PartitionTrafficEstimator.Rate rate = PartitionTrafficEstimator.Rate.UNKNOWN;
+        if (partition.leaderId() < 0) {
+          rate = PartitionTrafficEstimator.Rate.ZERO;
+        } else if (endOffset != null && progress != null) {
+          rate = progress.advance(nowMs, endOffset, size);
+        } else if (endOffset != null) {
+          progress = new PartitionTrafficEstimator(nowMs, endOffset, size);
+        }
+        if (progress != null) {
+          existing.put(id, progress);
+        }
+        rates.merge(id.topic(), rate, PartitionTrafficEstimator.Rate::plus);
+      }
+    }
+    partitions = existing;
+    previousMs = nowMs;
+    return rates;
+  }
+
+  /**
+   * For each partition that is new since the previous sample, looks up its offset at the time of
+   * that sample. Assuming offset 0 would show a traffic spike for an old partition that has only
+   * now become visible.
+   */
+  private void trackNewPartitions(
+      KafkaClusterClient kafka,
+      List<Metadata.Response.Topic> topics,
+      Map<PartitionId, Long> endOffsets,
+      Map<PartitionId, Long> sizes,
+      Consumer<String> onFailure) {
+    List<PartitionId> added =
+        endOffsets.keySet().stream().filter(id -> !partitions.containsKey(id)).toList();
+    Set<String> names = added.stream().map(PartitionId::topic).collect(Collectors.toSet());
+    Map<PartitionId, Long> earlierOffsets =
+        PartitionOffsetLookup.fetch(
+            kafka,
+            topics.stream().filter(topic -> names.contains(topic.name())).toList(),
+            previousMs,
+            onFailure);
+    for (PartitionId id : added) {
+      long offset = earlierOffsets.getOrDefault(id, Objects.requireNonNull(endOffsets.get(id)));
+      long size = offset == 0 ? 0 : sizes.getOrDefault(id, PartitionTrafficEstimator.UNKNOWN_SIZE);
+      partitions.put(id, new PartitionTrafficEstimator(previousMs, offset, size));
+    }
+  }
+
+  /** Returns the last known end offset, which an offline partition keeps, or -1. */
+  long endOffset(PartitionId partition) {
+    PartitionTrafficEstimator progress = partitions.get(partition);
+    return progress == null ? -1 : progress.endOffset();
+  }
+}

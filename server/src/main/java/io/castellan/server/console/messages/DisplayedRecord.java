@@ -1,0 +1,70 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.TimestampType;
+import io.castellan.server.console.web.OpenApiDescription;
+import java.time.Instant;
+import java.time.ZoneOffset;
+import java.time.format.DateTimeFormatter;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** A record as the pages and the API show it, or a range of offsets that cannot be read. */
+public record DisplayedRecord(
+    int partition,
+    long offset,
+    @OpenApiDescription("Milliseconds since the epoch") @Nullable Long timestamp,
+    @OpenApiDescription("CreateTime or LogAppendTime") @Nullable String timestampType,
+    @Nullable String compression,
+    TransactionStatus transaction,
+    @Nullable FormattedKeyOrValue key,
+    @OpenApiDescription("Null for a tombstone") @Nullable FormattedKeyOrValue value,
+    @OpenApiDescription("Fewer than headerCount if they are large") List<Header> headers,
+    int headerCount,
+    @OpenApiDescription("Why the record at this offset cannot be read") @Nullable String problem) {
+
+  private static final DateTimeFormatter TIME =
+      DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss.SSS", Locale.ROOT).withZone(ZoneOffset.UTC);
+
+  /** A record header. Names need not be unique. */
+  public record Header(String name, @Nullable FormattedKeyOrValue value) {}
+
+  static DisplayedRecord of(ScannedRecord record, KeyValueDisplayFormat view) {
+    TimestampType timestampType = record.batch().timestampType();
+    Compression compression = record.batch().compression();
+    boolean hasTimestamp = record.timestamp() >= 0;
+    KeyValueDisplayFormat headerView =
+        view == KeyValueDisplayFormat.JSON ? KeyValueDisplayFormat.AUTO : view;
+    return new DisplayedRecord(
+        record.partition(),
+        record.offset(),
+        hasTimestamp ? record.timestamp() : null,
+        hasTimestamp && timestampType != null ? timestampType.configName() : null,
+        compression == null ? null : compression.codecName(),
+        record.batch().transaction(),
+        FormattedKeyOrValue.of(record.key(), view),
+        FormattedKeyOrValue.of(record.value(), view),
+        record.headers().stream()
+            .map(h -> new Header(h.name(), FormattedKeyOrValue.of(h.value(), headerView)))
+            .toList(),
+        record.headerCount(),
+        describeProblem(record));
+  }
+
+  static @Nullable String describeProblem(ScannedRecord record) {
+    return record.lastOffset() == record.offset()
+        ? record.problem()
+        : "Offsets "
+            + record.offset()
+            + " to "
+            + record.lastOffset()
+            + " cannot be read. "
+            + record.problem();
+  }
+
+  /** Returns the timestamp in UTC, with milliseconds. */
+  public String time() {
+    return timestamp == null ? "–" : TIME.format(Instant.ofEpochMilli(timestamp));
+  }
+}

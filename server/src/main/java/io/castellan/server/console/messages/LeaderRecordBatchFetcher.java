@@ -1,0 +1,242 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.DisplayFormat;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+
+/** Fetches batches from the partition leaders, without a wait time. Used by one request only. */
+final class LeaderRecordBatchFetcher implements RecordBatchSource {
+  /** The first Fetch version that has an isolation level. */
+  private static final int MIN_VERSION = 4;
+
+  /** The last Fetch version that identifies topics by name. */
+  private static final int MAX_VERSION = 12;
+
+  /**
+   * The error text with which the Kafka client reports that it closed the connection because a
+   * response was too large.
+   */
+  private static final String OVERSIZED_RESPONSE = "Invalid frame length";
+
+  private static final String TOO_LARGE =
+      "The batch is larger than the "
+          + DisplayFormat.bytes((long) TopicScanBudget.MAX_RECORD_BYTES)
+          + " that the console reads. Use a Kafka consumer to read it.";
+
+  private final KafkaClusterClient kafka;
+  private final String topic;
+  private final Map<Integer, Integer> leaders = new HashMap<>();
+
+  /** Set after an oversized response, to find the partition that caused it. */
+  private boolean onePartitionPerRequest;
+
+  /**
+   * One partition of a response, in a form that outlives the network buffer.
+   *
+   * @param records null if they were not copied
+   * @param oversized the first batch, if it is too large to copy
+   */
+  private record Copy(
+      Fetch.Response.PartitionData header,
+      @Nullable ByteBuf records,
+      @Nullable FetchedBatch oversized) {}
+
+  LeaderRecordBatchFetcher(KafkaClusterClient kafka, Metadata.Response.Topic metadata) {
+    this.kafka = kafka;
+    this.topic = String.valueOf(metadata.name());
+    metadata.partitions().forEach(p -> leaders.put(p.partitionIndex(), p.leaderId()));
+  }
+
+  @Override
+  public Map<Integer, Result> fetch(List<Read> reads, TopicScanBudget budget) {
+    // A Fetch request has one isolation level, so partitions that need the other level wait for a
+    // later request.
+    boolean stable = reads.get(0).stable();
+    Map<Integer, List<Read>> byLeader = new TreeMap<>();
+    for (Read read : reads) {
+      if (read.stable() == stable) {
+        List<Read> ofLeader =
+            byLeader.computeIfAbsent(
+                leaders.getOrDefault(read.partition(), -1), id -> new ArrayList<>());
+        if (!onePartitionPerRequest || ofLeader.isEmpty()) {
+          ofLeader.add(read);
+        }
+      }
+    }
+    // Each broker may exceed the requested size by one batch, so the bytes copied from all
+    // responses have a shared limit too.
+    AtomicLong copyAllowance = new AtomicLong(2L * TopicScanBudget.FETCH_BYTES);
+    Map<Integer, CompletableFuture<Map<Integer, Copy>>> pending = new HashMap<>();
+    byLeader.forEach(
+        (leader, ofLeader) -> {
+          Fetch.Request request =
+              request(ofLeader, TopicScanBudget.FETCH_BYTES / byLeader.size(), stable);
+          pending.put(
+              leader,
+              kafka.sendAsync(
+                  leader,
+                  KafkaCall.of(request, Fetch.Response.class)
+                      .versions(MIN_VERSION, MAX_VERSION)
+                      .map(response -> copy(response, copyAllowance))));
+        });
+    Map<Integer, Result> results = new HashMap<>();
+    pending.forEach(
+        (leader, response) ->
+            collect(Objects.requireNonNull(byLeader.get(leader)), response, budget, results));
+    return results;
+  }
+
+  private Fetch.Request request(List<Read> reads, int maxBytes, boolean readCommitted) {
+    List<Fetch.Request.Partition> partitions = new ArrayList<>();
+    for (Read read : reads) {
+      partitions.add(
+          new Fetch.Request.Partition(
+              read.partition(),
+              -1,
+              read.offset(),
+              -1,
+              -1,
+              read.maxBytes(),
+              Uuid.ZERO,
+              Long.MAX_VALUE));
+    }
+    return new Fetch.Request(
+        null,
+        -1,
+        new Fetch.Request.ReplicaState(-1, -1),
+        /* maxWaitMs= */ 0,
+        /* minBytes= */ 0,
+        maxBytes,
+        (byte) (readCommitted ? 1 : 0),
+        /* sessionId= */ 0,
+        /* sessionEpoch= */ -1,
+        List.of(new Fetch.Request.Topic(topic, Uuid.ZERO, partitions)),
+        List.of(),
+        "");
+  }
+
+  /** Runs on the event loop. */
+  private Map<Integer, Copy> copy(Fetch.Response response, AtomicLong allowance) {
+    KafkaErrorTranslator.check(response.errorCode(), null, "read topic " + topic);
+    Map<Integer, Copy> copies = new HashMap<>();
+    for (Fetch.Response.FetchableTopicResponse topicResponse : response.responses()) {
+      for (Fetch.Response.PartitionData data : topicResponse.partitions()) {
+        ByteBuf bytes =
+            data.records() instanceof BufferedRecords records
+                ? records.buffer()
+                : Unpooled.EMPTY_BUFFER;
+        int size = bytes.readableBytes();
+        Copy copy;
+        if (size > TopicScanBudget.MAX_RECORD_BYTES) {
+          FetchedBatch first = FetchedBatch.split(bytes, 0, null).get(0);
+          copy =
+              new Copy(
+                  data,
+                  null,
+                  FetchedBatch.unreadable(first.firstOffset(), first.lastOffset(), TOO_LARGE));
+        } else if (size == 0 || allowance.getAndAdd(-size) > 0) {
+          copy = new Copy(data, Unpooled.wrappedBuffer(ByteBufUtil.getBytes(bytes)), null);
+        } else {
+          copy = new Copy(data, null, null);
+        }
+        copies.put(data.partitionIndex(), copy);
+      }
+    }
+    return copies;
+  }
+
+  private void collect(
+      List<Read> reads,
+      CompletableFuture<Map<Integer, Copy>> response,
+      TopicScanBudget budget,
+      Map<Integer, Result> results) {
+    Map<Integer, Copy> copies;
+    try {
+      copies = KafkaClusterClient.await(response);
+    } catch (ConsoleException e) {
+      if (e.status() != 503) {
+        throw e;
+      } else if (!e.getMessage().contains(OVERSIZED_RESPONSE)) {
+        reads.forEach(read -> results.put(read.partition(), new Result(List.of(), e.getMessage())));
+      } else if (reads.size() > 1) {
+        onePartitionPerRequest = true;
+      } else {
+        Read read = reads.get(0);
+        budget.addScanned(TopicScanBudget.MAX_RECORD_BYTES);
+        FetchedBatch batch = FetchedBatch.unreadable(read.offset(), read.offset(), TOO_LARGE);
+        results.put(read.partition(), new Result(List.of(batch), null));
+      }
+      return;
+    }
+    // A broker may return no records for a partition because the response is full. But it returns
+    // at least one batch if any partition has data (KIP-74). So a partition is known to have no
+    // more records only if the whole response is empty.
+    boolean allEmpty =
+        copies.values().stream()
+            .allMatch(copy -> copy.records() != null && !copy.records().isReadable());
+    for (Read read : reads) {
+      Result result = result(read, copies.get(read.partition()), allEmpty, budget);
+      if (result != null) {
+        results.put(read.partition(), result);
+      }
+    }
+  }
+
+  private @Nullable Result result(
+      Read read, @Nullable Copy copy, boolean allEmpty, TopicScanBudget budget) {
+    if (copy == null) {
+      return new Result(List.of(), "A fetch quota is throttling this user. Try again later.");
+    }
+    Fetch.Response.PartitionData header = copy.header();
+    if (header.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code()) {
+      KafkaErrorTranslator.check(header.errorCode(), null, "read topic " + topic);
+    }
+    if (header.errorCode() != 0) {
+      return new Result(
+          List.of(),
+          KafkaErrorTranslator.describe(header.errorCode(), null, "read topic " + topic));
+    }
+    if (copy.oversized() != null) {
+      budget.addScanned(TopicScanBudget.MAX_RECORD_BYTES);
+      return new Result(List.of(copy.oversized()), null);
+    }
+    ByteBuf records = copy.records();
+    if (records == null) {
+      return null;
+    }
+    budget.addScanned(records.readableBytes());
+    List<Fetch.Response.AbortedTransaction> aborted =
+        Objects.requireNonNullElse(header.abortedTransactions(), List.of());
+    List<FetchedBatch> batches =
+        FetchedBatch.split(records, read.offset(), read.stable() ? aborted : null);
+    if (!batches.isEmpty()) {
+      return new Result(batches, null);
+    }
+    long readableEnd = read.stable() ? header.lastStableOffset() : header.highWatermark();
+    if (allEmpty && readableEnd > read.offset()) {
+      return new Result(List.of(), null);
+    }
+    return allEmpty
+        ? new Result(List.of(), "The partition's leader has just changed. Try again.")
+        : null;
+  }
+}

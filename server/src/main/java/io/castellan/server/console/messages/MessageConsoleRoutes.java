@@ -1,0 +1,87 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.client.ConsoleConnectionContext;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
+import io.castellan.server.console.web.ConsoleRouteTable;
+import io.castellan.server.console.web.FileDownloadResponse;
+import java.util.Locale;
+
+/** The pages and API endpoints for browsing, searching, producing and exporting records. */
+public final class MessageConsoleRoutes {
+  private static final String MESSAGES = "/topics/{topic}/messages";
+
+  private MessageConsoleRoutes() {}
+
+  record TopicName(String topic) {}
+
+  /** What the form for a new record shows. */
+  public record ProduceForm(String topic, int partitions) {}
+
+  /** Adds the routes. */
+  public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
+    TopicReader reader = new TopicReader();
+    routes
+        .query(
+            MESSAGES,
+            "Browse, search or tail a topic's records",
+            MessageQuery.class,
+            MessagePage.class,
+            (session, query) -> MessagePage.fetch(reader, session, query))
+        .page("messages/list.jte");
+    // The export routes must come before the route for a single record, whose {partition}/{offset}
+    // pattern would match their paths too.
+    for (MessageExportFormat format : MessageExportFormat.values()) {
+      routes.query(
+          MESSAGES + "/export/" + format.name().toLowerCase(Locale.ROOT),
+          "Return the next part of an export as " + format,
+          MessageQuery.class,
+          MessageExportChunk.class,
+          (session, query) -> MessageExportChunk.fetch(reader, session, query, format));
+    }
+    routes
+        .query(
+            MESSAGES + "/{partition}/{offset}",
+            "Show one record",
+            SingleMessageReader.Selection.class,
+            DisplayedRecord.class,
+            (session, input) -> SingleMessageReader.fetch(reader, session, input))
+        .page("messages/details.jte");
+    routes.query(
+        MESSAGES + "/{partition}/{offset}/{part}",
+        "Download a record's key or value",
+        SingleMessageReader.PartSelection.class,
+        FileDownloadResponse.class,
+        (session, input) -> SingleMessageReader.download(reader, session, input));
+    routes
+        .query(
+            MESSAGES + "/new",
+            "Show the form for a new record",
+            TopicName.class,
+            ProduceForm.class,
+            (session, input) ->
+                new ProduceForm(
+                    input.topic(), session.kafka().topic(input.topic()).partitions().size()))
+        .pageOnly("messages/produce.jte");
+
+    routes
+        .action(
+            "POST",
+            MESSAGES,
+            "Produce a record",
+            MessageProduceAction.NewMessage.class,
+            MessageProduceAction::produce)
+        .describedAs(
+            input ->
+                "Produce a "
+                    + (input.tombstone() ? "tombstone" : "record")
+                    + " to topic "
+                    + input.topic())
+        .confirm(
+            input ->
+                input.tombstone()
+                    ? "If the topic is compacted, all earlier records with this key will be"
+                        + " deleted."
+                    : null)
+        .thenShow(input -> ConsoleUrlBuilder.path("topics", input.topic(), "messages"));
+  }
+}

@@ -1,0 +1,103 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.web.ConsoleJsonMapper;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** The file formats of an export. Each has one entry for each record. */
+enum MessageExportFormat {
+  /** One JSON object on each line, with binary data in Base64. */
+  JSONL,
+  /** RFC 4180, with binary data in hexadecimal. */
+  CSV;
+
+  private static final String CSV_HEADER =
+      "partition,offset,timestamp,key,key_encoding,value,value_encoding,headers,transaction,problem\r\n";
+
+  /**
+   * Matches the start of a cell that a spreadsheet may treat as a formula, including the full-width
+   * forms of =, +, - and the at sign.
+   */
+  private static final Pattern FORMULA_START =
+      Pattern.compile("[\\t\\r\\n]|[\\s\\p{Z}\\p{Cf}]*+[=+\\-@＝＋－＠]");
+
+  /** A key or a value as text, and how to get its bytes back. Both are null for a null field. */
+  private record Encoded(@Nullable String text, @Nullable String encoding) {}
+
+  /** Returns the header line of an export file, which is empty except for CSV. */
+  String fileHeader() {
+    return this == CSV ? CSV_HEADER : "";
+  }
+
+  /** Returns a record's entry, with its line ending. */
+  String format(ScannedRecord record) {
+    Encoded key = encode(record.key());
+    Encoded value = encode(record.value());
+    List<Map<String, @Nullable String>> headers = new ArrayList<>();
+    for (ScannedRecord.Header header : record.headers()) {
+      Encoded encoded = encode(header.value());
+      Map<String, @Nullable String> entry = new LinkedHashMap<>();
+      entry.put("name", header.name());
+      entry.put("value", encoded.text());
+      entry.put("encoding", encoded.encoding());
+      headers.add(entry);
+    }
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("partition", record.partition());
+    fields.put("offset", record.offset());
+    fields.put("timestamp", record.timestamp() < 0 ? null : record.timestamp());
+    fields.put("key", key.text());
+    fields.put("keyEncoding", key.encoding());
+    fields.put("value", value.text());
+    fields.put("valueEncoding", value.encoding());
+    fields.put("headers", headers);
+    fields.put("transaction", record.batch().transaction());
+    fields.put(
+        "problem",
+        record.isTruncated()
+            ? "The record is too large and was truncated."
+            : DisplayedRecord.describeProblem(record));
+    if (this == JSONL) {
+      return ConsoleJsonMapper.write(fields) + "\n";
+    }
+    fields.put(
+        "timestamp", record.timestamp() < 0 ? null : Instant.ofEpochMilli(record.timestamp()));
+    fields.put("headers", headers.isEmpty() ? null : ConsoleJsonMapper.write(headers));
+    return fields.values().stream()
+        .map(MessageExportFormat::csvCell)
+        .collect(Collectors.joining(",", "", "\r\n"));
+  }
+
+  private Encoded encode(ScannedRecord.@Nullable Field field) {
+    if (field == null) {
+      return new Encoded(null, null);
+    }
+    String text = FormattedKeyOrValue.decodeText(field);
+    if (text != null) {
+      return new Encoded(text, "utf8");
+    }
+    // CSV uses hexadecimal, because Base64 can start with a plus sign, which a spreadsheet treats
+    // as a formula.
+    return this == CSV
+        ? new Encoded("0x" + HexFormat.of().formatHex(field.bytes()), "hex")
+        : new Encoded(Base64.getEncoder().encodeToString(field.bytes()), "base64");
+  }
+
+  /** Quotes text, and puts an apostrophe before text that a spreadsheet would run as a formula. */
+  static String csvCell(@Nullable Object value) {
+    if (!(value instanceof String text)) {
+      return value == null ? "" : value.toString();
+    }
+    return (FORMULA_START.matcher(text).lookingAt() ? "\"'" : "\"")
+        + text.replace("\"", "\"\"")
+        + "\"";
+  }
+}

@@ -1,0 +1,30 @@
+package io.castellan.server.console.messages;
+
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Reads record batches from the partitions of one topic. */
+interface RecordBatchSource {
+  /**
+   * What to read from one partition.
+   *
+   * @param stable whether the offset is below the last stable offset
+   */
+  record Read(int partition, long offset, int maxBytes, boolean stable) {}
+
+  /**
+   * What was read from one partition.
+   *
+   * @param batches empty if the log has no records from the requested offset on
+   * @param error why the partition cannot be read at the moment, or null
+   */
+  record Result(List<FetchedBatch> batches, @Nullable String error) {}
+
+  /**
+   * Reads from several partitions, preferring those that come first.
+   *
+   * @return the results by partition, without those that did not fit and must be requested again
+   */
+  Map<Integer, Result> fetch(List<Read> reads, TopicScanBudget budget);
+}

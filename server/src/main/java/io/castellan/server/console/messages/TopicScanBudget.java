@@ -1,0 +1,48 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.kafka.protocol.record.Expansion;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+
+/** Limits the time, the bytes and the memory that one request spends on reading records. */
+final class TopicScanBudget {
+  /** The largest batch that is copied, and the largest record that is decompressed. */
+  static final int MAX_RECORD_BYTES = Math.min(Expansion.maxForRequest(0), 32 << 20);
+
+  /** The bytes to request from all brokers together in one round of fetches. */
+  static final int FETCH_BYTES = 4 << 20;
+
+  /** The limit on fetched plus decompressed bytes, for a request and for a single batch. */
+  static final int MAX_SCANNED_BYTES = 64 << 20;
+
+  /** The memory limit for the matching records that one request keeps. */
+  static final int MAX_RETAINED_BYTES = 4 << 20;
+
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final LongSupplier nanoClock;
+  private final long startNanos;
+  private long scannedBytes;
+  private long retainedBytes;
+
+  TopicScanBudget(LongSupplier nanoClock) {
+    this.nanoClock = nanoClock;
+    this.startNanos = nanoClock.getAsLong();
+  }
+
+  void addScanned(long bytes) {
+    scannedBytes += bytes;
+  }
+
+  void addRetained(long bytes) {
+    retainedBytes += bytes;
+  }
+
+  boolean isOutOfBytes() {
+    return scannedBytes >= MAX_SCANNED_BYTES || retainedBytes >= MAX_RETAINED_BYTES;
+  }
+
+  boolean isOutOfTime() {
+    return nanoClock.getAsLong() - startNanos >= MAX_NANOS;
+  }
+}

@@ -1,0 +1,15 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.web.OpenApiDescription;
+
+/**
+ * The progress of one request that scans a topic. The counts are offsets, so they include
+ * transaction markers and gaps left by compaction.
+ */
+public record TopicScanProgress(
+    @OpenApiDescription("The offsets that this request has passed") long scanned,
+    @OpenApiDescription("The offsets that are left; continue with the cursor until this is 0")
+        long remaining,
+    @OpenApiDescription("The offsets that a live tail has skipped to catch up") long skipped,
+    @OpenApiDescription("The offsets that are hidden until an open transaction ends")
+        long unstable) {}

@@ -1,0 +1,261 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.http.HttpRequestContext;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles a console request: checks its origin, finds its session, runs its route and sends the
+ * response. Thread-safe. It blocks, so it runs on the console's worker threads.
+ */
+public final class ConsoleRequestDispatcher {
+  private static final Logger log = LoggerFactory.getLogger(ConsoleRequestDispatcher.class);
+  private static final String CONFIRMED_FIELD = "_confirmed";
+
+  private final ConsoleConfig config;
+  private final ConsoleRouteTable routes;
+  private final ConsoleAuthenticator authenticator;
+  private final RequestOriginCheck originCheck;
+  private final ConsoleCookies cookies;
+  private final PageRenderer renderer;
+  private final ConsoleLoginPages loginPages;
+
+  /** The JSON response to an action. */
+  record ActionResult(String message) {}
+
+  /** The JSON response to a request that failed. */
+  record ErrorResult(String error) {}
+
+  /**
+   * Creates the dispatcher.
+   *
+   * @param port the port that the listener is bound to
+   */
+  public ConsoleRequestDispatcher(
+      ConsoleConfig config,
+      int port,
+      ConsoleRouteTable routes,
+      ConsoleAuthenticator authenticator) {
+    this.config = config;
+    this.routes = routes;
+    this.authenticator = authenticator;
+    this.originCheck = new RequestOriginCheck(config.allowedHosts());
+    this.cookies = new ConsoleCookies(port, config.tls() != null);
+    this.renderer = new PageRenderer(config, cookies);
+    this.loginPages = new ConsoleLoginPages(authenticator, cookies, renderer);
+  }
+
+  /** Handles a request for a page, a file or the API, and responds to it. */
+  public void handle(HttpRequestContext http, byte[] body) {
+    ConsoleRequest request = new ConsoleRequest(http, body);
+    ConsoleSession session = authenticator.anonymous();
+    ConsoleResponse response;
+    try {
+      originCheck.checkHeaders(request);
+      session = session(request);
+      response = dispatch(request, session);
+    } catch (RuntimeException e) {
+      response = failure(request, session, e);
+    }
+    response.sendTo(http);
+  }
+
+  /**
+   * Passes the request to {@code responder} if the user has Describe permission on the cluster.
+   * Otherwise sends an error response.
+   */
+  public void ifMayDescribeCluster(
+      HttpRequestContext http, Consumer<HttpRequestContext> responder) {
+    ConsoleRequest request = new ConsoleRequest(http, new byte[0]);
+    ConsoleSession session = authenticator.anonymous();
+    try {
+      originCheck.checkHeaders(request);
+      session = session(request);
+      requireLogin(session);
+      if (!session.clusterPermissions().describe()) {
+        throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
+      }
+    } catch (RuntimeException e) {
+      failure(request, session, e).sendTo(http);
+      return;
+    }
+    responder.accept(http);
+  }
+
+  private ConsoleSession session(ConsoleRequest request) {
+    String authorization = request.http().header("Authorization");
+    return authorization != null && request.isApi() && authenticator.requiresLogin()
+        ? authenticator.fromAuthorizationHeader(authorization, request.http().remoteAddress())
+        : authenticator.fromCookie(cookies.sessionId(request));
+  }
+
+  private void requireLogin(ConsoleSession session) {
+    if (authenticator.requiresLogin() && session.user() == null) {
+      throw ConsoleException.unauthenticated("Log in with your Kafka credentials.");
+    }
+  }
+
+  private ConsoleResponse dispatch(ConsoleRequest request, ConsoleSession session) {
+    String path = request.rawPath();
+    if (request.isRead() && path.startsWith(StaticAssets.PREFIX)) {
+      return StaticAssets.serve(request);
+    }
+    if (path.equals(ConsoleLoginPages.LOGIN_PATH)) {
+      return loginPages.logIn(request, session);
+    }
+    requireLogin(session);
+    if (!request.isRead() && path.equals(ConsoleLoginPages.LOGOUT_PATH)) {
+      return loginPages.logOut(request, session);
+    }
+    if (request.isRead() && path.equals(ConsoleRequest.API_PREFIX + "/openapi.json")) {
+      return ConsoleResponse.json(200, OpenApiDocument.of(routes));
+    }
+    ConsoleRouteTable.Match match =
+        routes.find(request.method(), request.segments(), request.isApi());
+    Map<String, List<String>> fields = request.fields();
+    match.pathVariables().forEach((name, value) -> fields.put(name, List.of(value)));
+    return match.route() instanceof ReadOnlyConsoleRoute<?, ?> query
+        ? query(request, session, query, fields)
+        : action(request, session, (MutatingConsoleRoute<?>) match.route(), fields);
+  }
+
+  private <I extends Record, O extends Record> ConsoleResponse query(
+      ConsoleRequest request,
+      ConsoleSession session,
+      ReadOnlyConsoleRoute<I, O> route,
+      Map<String, List<String>> fields) {
+    I input = HttpParameterBinder.bind(route.inputType(), fields, "");
+    O model = session.handle(request, route.handler(), input);
+    if (model instanceof FileDownloadResponse file) {
+      return ConsoleResponse.download(file);
+    }
+    return request.isApi()
+        ? ConsoleResponse.json(200, ConsoleJsonMapper.write(model))
+        : renderer.render(
+            request,
+            session,
+            200,
+            Objects.requireNonNull(route.template()),
+            Map.of("input", input, "model", model));
+  }
+
+  private <I extends Record> ConsoleResponse action(
+      ConsoleRequest request,
+      ConsoleSession session,
+      MutatingConsoleRoute<I> route,
+      Map<String, List<String>> fields) {
+    RequestOriginCheck.checkAction(request, session.csrfToken());
+    if (config.isReadOnly() && route.changesCluster()) {
+      throw ConsoleException.forbidden("The console is read-only (castellan.console.read.only).");
+    }
+    I input = HttpParameterBinder.bind(route.inputType(), fields, request.json());
+    String consequences = route.consequences(input);
+    if (consequences != null && !request.isApi() && !fields.containsKey(CONFIRMED_FIELD)) {
+      return askForConfirmation(request, session, route.describe(input), consequences);
+    }
+    boolean needsOwnSession = !route.changesCluster() && session == authenticator.anonymous();
+    ConsoleSession actor = needsOwnSession ? authenticator.newVisitorSession() : session;
+    String message;
+    try {
+      message = runAndLog(request, actor, route, input);
+    } catch (RuntimeException e) {
+      if (needsOwnSession) {
+        actor.close();
+      }
+      throw e;
+    }
+    if (request.isApi()) {
+      return ConsoleResponse.json(200, ConsoleJsonMapper.write(new ActionResult(message)));
+    }
+    ConsoleResponse response =
+        ConsoleResponse.redirect(request, route.redirect(input)).cookie(cookies.setNotice(message));
+    return needsOwnSession
+        ? response.cookie(cookies.setSessionId(authenticator.store(actor)))
+        : response;
+  }
+
+  private static <I extends Record> String runAndLog(
+      ConsoleRequest request, ConsoleSession session, MutatingConsoleRoute<I> route, I input) {
+    String user = Objects.requireNonNullElse(session.user(), "(anonymous)");
+    String client = request.http().remoteAddress();
+    try {
+      String message = session.handle(request, route.handler(), input);
+      log.info(
+          "Console action succeeded user={} client={} action=[{}]",
+          user,
+          client,
+          route.describe(input));
+      return message;
+    } catch (ConsoleException e) {
+      // The exception's message is not logged, because a broker's error may quote a secret value.
+      log.warn(
+          "Console action failed user={} client={} httpStatus={} action=[{}]",
+          user,
+          client,
+          e.status(),
+          route.describe(input));
+      throw e;
+    }
+  }
+
+  /**
+   * Responds with a confirmation dialog. Submitting the dialog sends the same request again with
+   * the {@code _confirmed} field set.
+   */
+  private ConsoleResponse askForConfirmation(
+      ConsoleRequest request, ConsoleSession session, String description, String consequences) {
+    Map<String, List<String>> fields = new LinkedHashMap<>(request.fields());
+    fields.put(CONFIRMED_FIELD, List.of("true"));
+    Map<String, Object> values =
+        Map.of("description", description, "consequences", consequences, "fields", fields);
+    return request.isFromHtmx()
+        ? renderer
+            .render(request, session, 200, "components/confirmDialog.jte", values)
+            .header("HX-Retarget", "#dialog")
+            .header("HX-Reswap", "innerHTML")
+        : renderer.render(request, session, 200, "confirm.jte", values);
+  }
+
+  private ConsoleResponse failure(
+      ConsoleRequest request, ConsoleSession session, RuntimeException cause) {
+    ConsoleException failure =
+        cause instanceof ConsoleException known ? known : unexpected(request, cause);
+    boolean needsLogin = failure.status() == 401 && authenticator.requiresLogin();
+    if (needsLogin && !request.rawPath().equals(ConsoleLoginPages.LOGIN_PATH)) {
+      authenticator.logOut(session); // Kafka no longer accepts the session's credentials.
+      if (!request.isApi()) {
+        return ConsoleLoginPages.redirectToLogin(request);
+      }
+    }
+    if (request.isApi()) {
+      ConsoleResponse response =
+          ConsoleResponse.json(
+              failure.status(), ConsoleJsonMapper.write(new ErrorResult(failure.getMessage())));
+      // Omit WWW-Authenticate for browsers. It would open the browser's password prompt when a page
+      // loads chart data from the API.
+      return needsLogin && request.http().header("Sec-Fetch-Mode") == null
+          ? response.header("WWW-Authenticate", "Basic realm=\"Castellan\", charset=\"UTF-8\"")
+          : response;
+    }
+    String template = request.isFromHtmx() ? "components/failure.jte" : "error.jte";
+    return renderer.render(
+        request, session, failure.status(), template, Map.of("failure", failure));
+  }
+
+  private static ConsoleException unexpected(ConsoleRequest request, RuntimeException cause) {
+    log.error(
+        "Failed to handle a console request method={} path={}",
+        request.http().method(),
+        request.rawPath(),
+        cause);
+    return new ConsoleException(
+        500, "The console failed to handle this request. The server's log has the details.");
+  }
+}

@@ -1,0 +1,14 @@
+package io.castellan.server.console.web;
+
+/**
+ * Handles the requests of one console route. It runs on a worker thread and may block. It reports a
+ * failure by throwing a {@code ConsoleException}.
+ *
+ * @param <I> the record that holds the request's parameters
+ * @param <O> the result
+ */
+@FunctionalInterface
+public interface ConsoleRouteHandler<I, O> {
+  /** Handles a request on behalf of the user of a session. */
+  O handle(ConsoleSession session, I input);
+}

@@ -1,0 +1,110 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.common.ConsoleUrlBuilder;
+import io.castellan.server.metrics.CastellanVersion;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What every template of the console may need besides its own data: the user, the mode and links.
+ */
+public final class ConsoleTemplateContext {
+  private final ConsoleConfig config;
+  private final ConsoleRequest request;
+  private final ConsoleSession session;
+  private final @Nullable String notice;
+
+  ConsoleTemplateContext(
+      ConsoleConfig config,
+      ConsoleRequest request,
+      ConsoleSession session,
+      @Nullable String notice) {
+    this.config = config;
+    this.request = request;
+    this.session = session;
+    this.notice = notice;
+  }
+
+  /** Returns the name of the user who logged in, or null. */
+  public @Nullable String user() {
+    return session.user();
+  }
+
+  /**
+   * Returns whether the visitor has logged in or the console requires no login. Only then is the
+   * navigation shown.
+   */
+  public boolean isAuthenticated() {
+    return session.user() != null || !config.requiresLogin();
+  }
+
+  /** Returns whether the console refuses changes, so that a page should not offer any. */
+  public boolean isReadOnly() {
+    return config.isReadOnly();
+  }
+
+  /** Returns whether the console shows a Kafka cluster. */
+  public boolean hasKafka() {
+    return config.kafka() != null;
+  }
+
+  /** Returns whether the console knows a ZooKeeper address. */
+  public boolean hasZooKeeper() {
+    return config.zooKeeper() != null;
+  }
+
+  /** Returns the CSRF token that each form must send. */
+  public String csrfToken() {
+    return session.csrfToken();
+  }
+
+  /** Returns the result of the action that led to this page, or null. */
+  public @Nullable String notice() {
+    return notice;
+  }
+
+  /** Returns the version of Castellan. */
+  public String version() {
+    return CastellanVersion.TEXT;
+  }
+
+  /** Returns the first segment of the path, such as {@code topics}; empty for the start page. */
+  public String section() {
+    List<String> segments = ConsoleHttpRoute.segments(request.rawPath());
+    return segments.isEmpty() ? "" : segments.get(0);
+  }
+
+  /** Returns the path of this page, without the query. */
+  public String path() {
+    return "/" + String.join("/", ConsoleHttpRoute.segments(request.rawPath()));
+  }
+
+  /** Returns the URL of this page. */
+  public String url() {
+    return urlWith("", null);
+  }
+
+  /**
+   * Returns the URL of this page with one query parameter replaced, or removed if it is null. A
+   * change of any parameter other than {@code page} leads to the first page.
+   */
+  public String urlWith(String name, @Nullable Object value) {
+    String url = path();
+    for (Map.Entry<String, List<String>> parameter : request.http().parameters().entrySet()) {
+      String key = parameter.getKey();
+      if (!key.equals(name) && (name.isEmpty() || !key.equals("page"))) {
+        for (String text : parameter.getValue()) {
+          url = ConsoleUrlBuilder.withParameter(url, key, text);
+        }
+      }
+    }
+    return ConsoleUrlBuilder.withParameter(url, name, value);
+  }
+
+  /** Returns the URL of a file in the console's {@code static} directory. */
+  public String asset(String name) {
+    return StaticAssets.PREFIX + name;
+  }
+}

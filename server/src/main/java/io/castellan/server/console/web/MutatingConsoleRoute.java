@@ -1,0 +1,87 @@
+package io.castellan.server.console.web;
+
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A console route that changes something. It is protected against cross-site requests, refused in
+ * read-only mode, and logged. Its handler returns a sentence that says what was done.
+ */
+public final class MutatingConsoleRoute<I extends Record> extends ConsoleHttpRoute<I> {
+  private final ConsoleRouteHandler<I, String> handler;
+  private Function<I, String> description = input -> summary();
+  private Function<I, String> redirect = input -> "/";
+  private Function<I, @Nullable String> warning = input -> null;
+  private boolean changesCluster = true;
+
+  MutatingConsoleRoute(
+      String method,
+      String path,
+      String summary,
+      Class<I> inputType,
+      ConsoleRouteHandler<I, String> handler) {
+    super(method, path, summary, inputType);
+    this.handler = handler;
+  }
+
+  /**
+   * Sets the text that names the action and its target in the log and in the confirmation, such as
+   * {@code Delete topic orders}. It must not contain secrets or message contents.
+   */
+  public MutatingConsoleRoute<I> describedAs(Function<I, String> newDescription) {
+    description = newDescription;
+    return this;
+  }
+
+  /**
+   * Makes the pages ask for confirmation first.
+   *
+   * @param consequences says what will be lost, or returns null if this input is harmless
+   */
+  public MutatingConsoleRoute<I> confirm(Function<I, @Nullable String> consequences) {
+    warning = consequences;
+    return this;
+  }
+
+  /** Sets the page that the browser shows after the action. */
+  public MutatingConsoleRoute<I> thenShow(Function<I, String> url) {
+    redirect = url;
+    return this;
+  }
+
+  /** Allows the action in read-only mode, because it changes only the user's own session. */
+  public MutatingConsoleRoute<I> sessionOnly() {
+    changesCluster = false;
+    return this;
+  }
+
+  @Override
+  boolean isInApi() {
+    return changesCluster;
+  }
+
+  @Override
+  boolean isInUi() {
+    return true;
+  }
+
+  boolean changesCluster() {
+    return changesCluster;
+  }
+
+  ConsoleRouteHandler<I, String> handler() {
+    return handler;
+  }
+
+  String describe(I input) {
+    return description.apply(input);
+  }
+
+  @Nullable String consequences(I input) {
+    return warning.apply(input);
+  }
+
+  String redirect(I input) {
+    return redirect.apply(input);
+  }
+}

@@ -1,0 +1,69 @@
+package io.castellan.server.console.web;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A console route that reads and never changes anything. It is a JSON endpoint, and also a page
+ * once it has a template.
+ *
+ * @param <O> the record that is written as JSON and passed to the template, or {@link
+ *     FileDownloadResponse}
+ */
+public final class ReadOnlyConsoleRoute<I extends Record, O extends Record>
+    extends ConsoleHttpRoute<I> {
+  private final Class<O> outputType;
+  private final ConsoleRouteHandler<I, O> handler;
+  private @Nullable String template;
+  private boolean inApi = true;
+
+  ReadOnlyConsoleRoute(
+      String path,
+      String summary,
+      Class<I> inputType,
+      Class<O> outputType,
+      ConsoleRouteHandler<I, O> handler) {
+    super("GET", path, summary, inputType);
+    this.outputType = outputType;
+    this.handler = handler;
+  }
+
+  /**
+   * Serves the route as a page too. The template may declare the parameters {@code page} (the
+   * {@link ConsoleTemplateContext}), {@code input} and {@code model} (the handler's result).
+   */
+  public ReadOnlyConsoleRoute<I, O> page(String templateName) {
+    template = templateName;
+    return this;
+  }
+
+  /**
+   * Serves the route only as an HTML page, with no JSON endpoint. An example is a page that shows
+   * an empty form.
+   */
+  public ReadOnlyConsoleRoute<I, O> pageOnly(String templateName) {
+    inApi = false;
+    return page(templateName);
+  }
+
+  @Override
+  boolean isInApi() {
+    return inApi;
+  }
+
+  @Override
+  boolean isInUi() {
+    return template != null || outputType == FileDownloadResponse.class;
+  }
+
+  Class<O> outputType() {
+    return outputType;
+  }
+
+  ConsoleRouteHandler<I, O> handler() {
+    return handler;
+  }
+
+  @Nullable String template() {
+    return template;
+  }
+}

@@ -1,0 +1,133 @@
+package io.castellan.server.kraft;
+
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.config.kraft.KraftDirectories;
+import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Writes the files that {@code kafka-storage.sh format} and the first start leave on disk. */
+final class KraftStorageFileWriter {
+  private static final Logger log = LoggerFactory.getLogger(KraftStorageFileWriter.class);
+
+  /**
+   * The credentials from {@code format --add-scram}. Each line has a URL-encoded user name, a
+   * mechanism and a credential.
+   */
+  private static final String SCRAM_FILE = "bootstrap-scram-credentials";
+
+  private static final int SCRAM_FIELDS = 3;
+
+  private KraftStorageFileWriter() {}
+
+  /** Durably writes {@code meta.properties}, creating the directory if necessary. */
+  static void writeMeta(Path directory, KraftMetaProperties meta) {
+    DurableFileOps.createDirectory(directory);
+    new CheckpointFile(directory.resolve(KraftMetaProperties.FILE)).write(meta.text());
+  }
+
+  /**
+   * Records the identity of the joined cluster in the {@code meta.properties} of each of the node's
+   * directories.
+   */
+  static void recordCluster(KraftConfig config, ClusterIdentity cluster) {
+    KraftDirectories directories = config.directories();
+    for (Path directory : directories.contents().keySet()) {
+      try {
+        KraftMetaProperties stored = readMeta(directory);
+        KraftMetaProperties meta =
+            stored.ownedBy(
+                config.node().nodeId(),
+                cluster.clusterId(),
+                cluster.metadataId(),
+                config.node().isController() ? config.voters() : List.of());
+        if (!meta.equals(stored)) {
+          writeMeta(directory, meta);
+        }
+      } catch (StorageException e) {
+        if (directory.equals(directories.metadataDir())) {
+          throw e;
+        }
+        log.warn(
+            "Failed to format a log directory directory={} reason={}", directory, e.getMessage());
+      }
+    }
+  }
+
+  private static KraftMetaProperties readMeta(Path directory) {
+    try {
+      return KraftMetaProperties.read(directory);
+    } catch (IOException e) {
+      throw StorageException.failed("read", directory.resolve(KraftMetaProperties.FILE), e);
+    }
+  }
+
+  /** Creates the embedded ensemble's directory, closed to other users as it holds credentials. */
+  static void createEnsembleDir(KraftDirectories directories) {
+    Path directory = directories.ensembleDir();
+    if (Files.isDirectory(directory)) {
+      return;
+    }
+    DurableFileOps.createDirectory(directory);
+    try {
+      if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
+        // Keep the group permissions, because Kubernetes may restart the pod as another user.
+        Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwx---"));
+      }
+    } catch (IOException e) {
+      throw StorageException.failed("set the permissions of", directory, e);
+    }
+  }
+
+  /** Stores the initial SCRAM credentials, given by user and then by mechanism. */
+  static void writeScramCredentials(
+      KraftDirectories directories, Map<String, Map<String, String>> users) {
+    StringBuilder text = new StringBuilder();
+    users.forEach(
+        (user, credentials) ->
+            credentials.forEach(
+                (mechanism, credential) ->
+                    text.append(
+                            String.join(
+                                " ",
+                                ConfigEntityNameSanitizer.sanitize(user),
+                                mechanism,
+                                credential))
+                        .append('\n')));
+    createEnsembleDir(directories);
+    new CheckpointFile(scramFile(directories)).write(text.toString());
+  }
+
+  /** Returns what {@link #writeScramCredentials} has stored, or an empty map. */
+  static Map<String, Map<String, String>> readScramCredentials(KraftDirectories directories) {
+    Path file = scramFile(directories);
+    String text = new CheckpointFile(file).read();
+    Map<String, Map<String, String>> users = new TreeMap<>();
+    for (String line : text == null ? List.<String>of() : text.lines().toList()) {
+      String[] fields = line.split(" ", -1);
+      if (fields.length != SCRAM_FIELDS) {
+        throw StorageException.corrupt(
+            file, "a line is malformed. Empty the node's directories and format them again");
+      }
+      users
+          .computeIfAbsent(ConfigEntityNameSanitizer.desanitize(fields[0]), user -> new TreeMap<>())
+          .put(fields[1], fields[2]);
+    }
+    return users;
+  }
+
+  private static Path scramFile(KraftDirectories directories) {
+    return directories.ensembleDir().resolve(SCRAM_FILE);
+  }
+}

@@ -1,0 +1,14 @@
+package io.castellan.server.metrics;
+
+/**
+ * The time that threads have spent in some state, such as idle.
+ *
+ * @param nanos the time in that state, averaged over the threads
+ * @param elapsedNanos the length of the observed period
+ */
+public record ThreadTimeRatio(long nanos, long elapsedNanos) {
+  /** Returns the share of the period, from 0 to 1. */
+  public double ratio() {
+    return elapsedNanos <= 0 ? 0 : Math.max(0, Math.min(1, (double) nanos / elapsedNanos));
+  }
+}

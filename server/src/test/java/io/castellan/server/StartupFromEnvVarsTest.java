@@ -1,0 +1,296 @@
+package io.castellan.server;
+
+import static io.castellan.server.config.env.FakeContainer.variables;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.env.FakeContainer;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.tls.TestKeyStoreGenerator;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import java.util.stream.Stream;
+import javax.security.auth.login.Configuration;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.Config;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.SaslAuthenticationException;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ZKClientConfig;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Starts servers from the variables of typical compose files and uses Apache's clients on them. */
+@Timeout(120)
+class StartupFromEnvVarsTest {
+  private final Path directory;
+  private final Deque<Node> nodes = new ArrayDeque<>();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int clientPort = FreePorts.free();
+  private final int otherPort = FreePorts.free();
+
+  StartupFromEnvVarsTest(@TempDir Path directory) {
+    this.directory = directory;
+  }
+
+  @AfterEach
+  void stop() {
+    while (!nodes.isEmpty()) {
+      nodes.pop().close();
+    }
+    Configuration.setConfiguration(null);
+  }
+
+  @Test
+  void serversStartedFromConfluentVariablesUseTlsAndStoreDataOnMountedVolumes() throws Exception {
+    FakeContainer zooKeeper = container("zk", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log");
+    FakeContainer kafka = container("kafka", "/var/lib/kafka/data");
+    kafka.write("/etc/kafka/secrets/creds", TestKeyStoreGenerator.PASSWORD + "\n");
+    Path store =
+        TestKeyStoreGenerator.make(
+            kafka.path("/etc/kafka/secrets/kafka.jks"), "CN=kafka", "dns:localhost");
+
+    start(zooKeeper, "ZOOKEEPER_CLIENT_PORT=$ZOOKEEPER\nZOOKEEPER_TICK_TIME=2000");
+    start(
+        kafka,
+        """
+        KAFKA_BROKER_ID=1
+        KAFKA_ZOOKEEPER_CONNECT=localhost:$ZOOKEEPER
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=PLAINTEXT:PLAINTEXT,SSL_HOST:SSL
+        KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:$OTHER,SSL_HOST://localhost:$CLIENT
+        KAFKA_SSL_KEYSTORE_FILENAME=kafka.jks
+        KAFKA_SSL_KEYSTORE_CREDENTIALS=creds
+        KAFKA_SSL_KEY_CREDENTIALS=creds
+        KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=1
+        KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
+        KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS=0
+        KAFKA_METRIC_REPORTERS=io.confluent.metrics.reporter.ConfluentMetricsReporter
+        KAFKA_CONFLUENT_LICENSE_TOPIC_REPLICATION_FACTOR=1
+        CONFLUENT_METRICS_REPORTER_BOOTSTRAP_SERVERS=localhost:$OTHER
+        KAFKA_LOG4J_LOGGERS=kafka.controller=INFO
+        KAFKA_JMX_PORT=9101
+        """);
+
+    assertProducesAndConsumes(
+        Map.of(
+            "security.protocol",
+            "SSL",
+            "ssl.truststore.location",
+            store.toString(),
+            "ssl.truststore.password",
+            TestKeyStoreGenerator.PASSWORD));
+    assertTrue(Files.exists(kafka.path("/var/lib/kafka/data/greetings-0")));
+    assertTrue(Files.exists(zooKeeper.path("/var/lib/zookeeper/log/version-2/log.1")));
+  }
+
+  @Test
+  void startsCombinedKraftNodeFromApacheImageVariables() throws Exception {
+    start(
+        container("kafka"),
+        """
+        CLUSTER_ID=4L6g3nShT-eMCtK--X86sw
+        KAFKA_NODE_ID=1
+        KAFKA_PROCESS_ROLES=broker,controller
+        KAFKA_LISTENERS=PLAINTEXT://localhost:$CLIENT,CONTROLLER://localhost:$OTHER
+        KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:$CLIENT
+        KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER
+        KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT
+        KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:$OTHER
+        KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
+        KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS=0
+        """);
+
+    assertProducesAndConsumes(Map.of());
+    try (Admin admin = Admin.create(clientConfig(Map.of()))) {
+      assertEquals("4L6g3nShT-eMCtK--X86sw", admin.describeCluster().clusterId().get());
+    }
+  }
+
+  @Test
+  void brokerCreatesTopicsListedInWurstmeisterCreateTopicsVariable() throws Exception {
+    FakeContainer zooKeeper = container("zk", "/data", "/datalog");
+    start(zooKeeper, "ZOO_MY_ID=1\nZOO_SERVERS=server.1=localhost:2888:3888;$ZOOKEEPER");
+    String broker =
+        """
+        KAFKA_ADVERTISED_HOST_NAME=localhost
+        KAFKA_ZOOKEEPER_CONNECT=localhost:$ZOOKEEPER
+        KAFKA_CREATE_TOPICS=orders:3:1,state:1:1:compact,replicated:1:2
+        KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS=1
+        KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS=0
+        """;
+    start(container("kafka1", "/kafka"), broker + "KAFKA_PORT=$CLIENT");
+
+    try (Admin admin = Admin.create(clientConfig(Map.of()))) {
+      TopicDescription orders =
+          admin.describeTopics(List.of("orders")).allTopicNames().get().values().iterator().next();
+      assertEquals(3, orders.partitions().size());
+      ConfigResource state = new ConfigResource(ConfigResource.Type.TOPIC, "state");
+      Config config = admin.describeConfigs(List.of(state)).all().get().values().iterator().next();
+      assertEquals("compact", config.get("cleanup.policy").value());
+      assertFalse(admin.listTopics().names().get().contains("replicated"));
+      assertProducesAndConsumes(Map.of());
+
+      start(container("kafka2", "/kafka"), broker + "KAFKA_PORT=$OTHER");
+      while (!admin.listTopics().names().get().contains("replicated")) {
+        Thread.onSpinWait(); // The test's timeout fails it if the topic is never created.
+      }
+    }
+    assertEquals("1\n", Files.readString(zooKeeper.path("/data/myid")));
+  }
+
+  @Test
+  void bitnamiImagesRequireSaslForKafkaAndZooKeeper() throws Exception {
+    start(
+        container("both", "/bitnami"),
+        """
+        ZOO_PORT_NUMBER=$ZOOKEEPER
+        ZOO_ENABLE_AUTH=yes
+        ZOO_SERVER_USERS=kafka
+        ZOO_SERVER_PASSWORDS=zk-secret
+        KAFKA_CFG_ZOOKEEPER_CONNECT=localhost:$ZOOKEEPER
+        KAFKA_ZOOKEEPER_PROTOCOL=SASL
+        KAFKA_ZOOKEEPER_USER=kafka
+        KAFKA_ZOOKEEPER_PASSWORD=zk-secret
+        KAFKA_CFG_LISTENERS=INTERNAL://localhost:$OTHER,CLIENT://localhost:$CLIENT
+        KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=INTERNAL:SASL_PLAINTEXT,CLIENT:SASL_PLAINTEXT
+        KAFKA_CFG_SASL_MECHANISM_INTER_BROKER_PROTOCOL=SCRAM-SHA-512
+        KAFKA_CFG_OFFSETS_TOPIC_NUM_PARTITIONS=1
+        KAFKA_CFG_GROUP_INITIAL_REBALANCE_DELAY_MS=0
+        KAFKA_INTER_BROKER_USER=broker
+        KAFKA_INTER_BROKER_PASSWORD=broker-secret
+        KAFKA_CLIENT_USERS=alice,bob
+        KAFKA_CLIENT_PASSWORDS=alice-secret,bob-secret
+        """);
+
+    assertProducesAndConsumes(sasl("SCRAM-SHA-256", "bob", "bob-secret"));
+    try (Admin alice = Admin.create(clientConfig(sasl("PLAIN", "alice", "alice-secret")));
+        Admin stranger = Admin.create(clientConfig(sasl("PLAIN", "user", "bitnami")))) {
+      assertTrue(alice.listTopics().names().get().contains("greetings"));
+      ExecutionException refused =
+          assertThrows(ExecutionException.class, () -> stranger.listTopics().names().get());
+      assertInstanceOf(SaslAuthenticationException.class, refused.getCause());
+    }
+    ZKClientConfig anonymous = new ZKClientConfig();
+    anonymous.setProperty(ZKClientConfig.ENABLE_CLIENT_SASL_KEY, "false");
+    ZooKeeper client = new ZooKeeper("127.0.0.1:" + zooKeeperPort, 30_000, event -> {}, anonymous);
+    try {
+      assertThrows(
+          KeeperException.SessionClosedRequireAuthException.class,
+          () -> client.getChildren("/", false));
+    } finally {
+      client.close();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "KAFKA_NUM_PARTITIONS=many | KAFKA_NUM_PARTITIONS: Invalid value many",
+        "KAFKA_ADVERTISED_LISTENERS=localhost | KAFKA_ADVERTISED_LISTENERS: ",
+        "KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEYSTORE_LOCATION=/no/such/file"
+            + " KAFKA_INTER_BROKER_LISTENER_NAME=SSL | KAFKA_SSL_KEYSTORE_LOCATION: ",
+        "KAFKA_LOG_DIRS=/dev/null/logs | KAFKA_LOG_DIRS: log.dirs: /dev/null/logs cannot be"
+            + " created",
+        "KAFKA_AUTHORIZER_CLASS_NAME=com.example.Custom | KAFKA_AUTHORIZER_CLASS_NAME: ",
+        "ZOO_TICK_TIME=soon | ZOO_TICK_TIME: Invalid value soon",
+        "ZOO_SNAPCOUNT=x | ZOO_SNAPCOUNT: Invalid value x"
+      })
+  void invalidVariableFailsStartupWithItsNameBeforeAnyFileIsWritten(
+      String variables, String expected) throws Exception {
+    FakeContainer container = new FakeContainer(directory);
+
+    ConfigException error =
+        assertThrows(
+            ConfigException.class,
+            () -> start(container, "ZOO_MY_ID=1\n" + variables.replace(' ', '\n')));
+
+    assertTrue(String.valueOf(error.getMessage()).startsWith(expected), error.getMessage());
+    try (Stream<Path> files = Files.list(directory)) {
+      assertNull(files.findAny().orElse(null));
+    }
+  }
+
+  private FakeContainer container(String name, String... volumes) throws Exception {
+    FakeContainer container = new FakeContainer(directory.resolve(name));
+    container.mount(volumes);
+    return container;
+  }
+
+  private void start(FakeContainer container, String lines) throws Exception {
+    Map<String, String> environment =
+        variables(
+            lines
+                .replace("$ZOOKEEPER", Integer.toString(zooKeeperPort))
+                .replace("$CLIENT", Integer.toString(clientPort))
+                .replace("$OTHER", Integer.toString(otherPort)));
+    EnvironmentConfigLoader loader =
+        new EnvironmentConfigLoader(
+            List.of(), environment, container.systemProperties(), container.root());
+    loader.writeFiles();
+    ServerConfig config = loader.config();
+    KraftConfig kraft = config.kraft();
+    nodes.push(kraft == null ? Node.start(config.zooKeeper(), config.broker()) : Node.start(kraft));
+  }
+
+  private static Map<String, String> sasl(String mechanism, String user, String password) {
+    String module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+    return Map.of(
+        "security.protocol",
+        "SASL_PLAINTEXT",
+        "sasl.mechanism",
+        mechanism,
+        "sasl.jaas.config",
+        "org.apache.kafka.common.security.%s required username=\"%s\" password=\"%s\";"
+            .formatted(module, user, password));
+  }
+
+  private Map<String, Object> clientConfig(Map<String, String> security) {
+    Map<String, Object> config = new HashMap<>(security);
+    config.put("bootstrap.servers", "localhost:" + clientPort);
+    return config;
+  }
+
+  private void assertProducesAndConsumes(Map<String, String> security) throws Exception {
+    Map<String, Object> config = clientConfig(security);
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(config, new StringSerializer(), new StringSerializer())) {
+      producer.send(new ProducerRecord<>("greetings", "hello")).get();
+    }
+    config.putAll(
+        Map.of("group.id", "readers", "auto.offset.reset", "earliest", "fetch.max.wait.ms", "50"));
+    try (KafkaConsumer<String, String> consumer =
+        new KafkaConsumer<>(config, new StringDeserializer(), new StringDeserializer())) {
+      consumer.subscribe(List.of("greetings"));
+      List<String> values = new ArrayList<>();
+      while (values.isEmpty()) {
+        consumer.poll(Duration.ofSeconds(1)).forEach(record -> values.add(record.value()));
+      }
+      assertEquals(List.of("hello"), values);
+    }
+  }
+}

@@ -1,0 +1,214 @@
+package io.castellan.server.config.env;
+
+import static io.castellan.server.config.env.FakeContainer.assertHas;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+
+import io.castellan.server.auth.JaasSection;
+import io.castellan.server.config.InitialScramUsers;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class BrokerEnvVarTranslatorTest {
+  private final FakeContainer container;
+
+  BrokerEnvVarTranslatorTest(@TempDir Path root) {
+    container = new FakeContainer(root);
+  }
+
+  @Test
+  void confluentListenersFollowFromAdvertisedListeners() {
+    Map<String, String> config =
+        container.broker(
+            """
+            KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181
+            KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://broker:29092,PLAINTEXT_HOST://[::1]:9092
+            KAFKA_CONFLUENT_METRICS_REPORTER_SECURITY_PROTOCOL=SASL_SSL
+            CONFLUENT_METRICS_ENABLE=true
+            KAFKA_JMX_PORT=9101
+            """);
+
+    assertEquals(
+        "PLAINTEXT://0.0.0.0:29092,PLAINTEXT_HOST://0.0.0.0:9092", config.get("listeners"));
+    assertFalse(config.containsKey("offsets.topic.replication.factor"), "keeps Apache's default");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "KAFKA_LISTENER_NAME_SASL__HOST_SCRAM___SHA___256_SASL_JAAS_CONFIG",
+    "KAFKA_LISTENER_NAME_SASL_HOST_SCRAM-SHA-256_SASL_JAAS_CONFIG",
+    "KAFKA_CFG_LISTENER_NAME_SASL_HOST_SCRAM_SHA_256_SASL_JAAS_CONFIG"
+  })
+  void listenerAndMechanismNamesMayContainUnderscoresAndHyphens(String name) {
+    assertHas(
+        "listener.name.sasl_host.scram-sha-256.sasl.jaas.config=x",
+        container.broker("KAFKA_LISTENERS=SASL://:1,SASL_HOST://:2\n" + name + "=x"));
+  }
+
+  @Test
+  void confluentKeyStoreAndPasswordsComeFromSecretsDirectory() throws IOException {
+    container.write("/etc/kafka/secrets/creds", "pass word\n");
+
+    assertHas(
+        """
+        ssl.keystore.location=%s
+        ssl.keystore.password=pass word
+        ssl.key.password=pass word
+        ssl.endpoint.identification.algorithm=
+        """
+            .formatted(container.path("/etc/kafka/secrets/kafka.jks")),
+        container.broker(
+            """
+            KAFKA_ADVERTISED_LISTENERS=SSL://broker:9093
+            KAFKA_SSL_KEYSTORE_FILENAME=kafka.jks
+            KAFKA_SSL_KEYSTORE_CREDENTIALS=creds
+            KAFKA_SSL_KEY_CREDENTIALS=creds
+            KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=
+            """));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "a:1:1, b:2:1:compact | ''",
+        "\"a:1:1,b:2:1:compact\" | ''",
+        "a:1:1;b:2:1:compact | ;",
+        "'a:1:1\nb:2:1:compact\n' | $'\\n'"
+      })
+  void wurstmeisterCreateTopicsVariableIsSplitAtConfiguredSeparator(
+      String topics, String separator) {
+    Map<String, String> variables =
+        Map.of("KAFKA_CREATE_TOPICS", topics, "KAFKA_CREATE_TOPICS_SEPARATOR", separator);
+
+    assertHas(
+        "castellan.initial.topics=a:1:1 b:2:1:compact",
+        Objects.requireNonNull(container.read(variables).broker()).values());
+  }
+
+  @Test
+  void commaInCleanupPolicyDoesNotStartAnotherTopic() {
+    assertHas(
+        "castellan.initial.topics=a:1:1:compact,delete delete:1:1",
+        container.broker("KAFKA_CREATE_TOPICS=a:1:1:compact,delete,delete:1:1"));
+  }
+
+  @Test
+  void bitnamiListensOnDefaultPortWhateverIsAdvertised() {
+    Map<String, String> config =
+        container.broker(
+            """
+            KAFKA_CFG_ZOOKEEPER_CONNECT=zookeeper:2181
+            KAFKA_CFG_ADVERTISED_LISTENERS=PLAINTEXT://localhost:29092
+            """);
+
+    assertNull(config.get("listeners"));
+    assertHas("offsets.topic.replication.factor=1\ntransaction.state.log.min.isr=1", config);
+  }
+
+  @Test
+  void bitnamiControllerListenerImpliesCombinedKraftNode() {
+    assertHas(
+        """
+        process.roles=broker,controller
+        controller.quorum.voters=7@localhost:9094
+        cluster.id=abcdefghijklmnopqrstuv
+        """,
+        container.broker(
+            """
+            KAFKA_ENABLE_KRAFT=yes
+            KAFKA_BROKER_ID=7
+            KAFKA_KRAFT_CLUSTER_ID=abcdefghijklmnopqrstuv
+            KAFKA_CFG_LISTENERS=PLAINTEXT://:9092,CONTROLLER://:9094
+            """));
+  }
+
+  @Test
+  void bitnamiInitialControllersBecomeVoters() {
+    assertHas(
+        "controller.quorum.voters=0@a:9093,1@b:9093",
+        container.broker(
+            """
+            KAFKA_CFG_PROCESS_ROLES=controller
+            KAFKA_INITIAL_CONTROLLERS=0@a:9093:bcdefghijklmnopqrstuvw,1@b:9093:cdefghijklmnopqrstuv-_
+            """));
+  }
+
+  @Test
+  void bitnamiPasswordsCannotAddJaasOptions() throws IOException {
+    String password = "x\" user_evil=\"y\\";
+    Path secret = container.write("/run/secrets/broker", password + "\n");
+
+    Map<String, String> config =
+        container.broker(
+            """
+            KAFKA_CFG_LISTENERS=INTERNAL://:9093,CLIENT://:9092
+            KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=INTERNAL:SASL_PLAINTEXT,CLIENT:SASL_PLAINTEXT
+            KAFKA_CLIENT_USERS=alice,bob
+            KAFKA_CLIENT_PASSWORDS=a=1,b%2
+            KAFKA_INTER_BROKER_USER=broker
+            KAFKA_INTER_BROKER_PASSWORD_FILE=\
+            """
+                + secret);
+
+    Map<String, String> all = Map.of("alice", "a=1", "bob", "b%2", "broker", password);
+    assertEquals(all, plainUsers(config, "internal"));
+    assertEquals(Map.of("alice", "a=1", "bob", "b%2"), plainUsers(config, "client"));
+    assertEquals(all, InitialScramUsers.parse(config.getOrDefault(InitialScramUsers.KEY, "")));
+  }
+
+  private static Map<String, String> plainUsers(Map<String, String> config, String listener) {
+    String key = "listener.name." + listener + ".plain.sasl.jaas.config";
+    return JaasSection.parse("KafkaServer", config.getOrDefault(key, "")).users();
+  }
+
+  @Test
+  void bitnamiTlsRequiresClientCertificatesByDefault() throws IOException {
+    Path keyStore = container.write("/bitnami/kafka/config/certs/kafka.keystore.jks", "");
+    Path trustStore = container.write("/opt/bitnami/kafka/config/certs/kafka.truststore.jks", "");
+
+    assertHas(
+        """
+        ssl.client.auth=required
+        listener.name.external.ssl.client.auth=none
+        ssl.keystore.location=%s
+        ssl.truststore.location=%s
+        ssl.truststore.password=secret
+        """
+            .formatted(keyStore, trustStore),
+        container.broker(
+            """
+            KAFKA_CFG_LISTENERS=SSL://:9093,EXTERNAL://:9094
+            KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=SSL:SSL,EXTERNAL:SSL
+            KAFKA_TLS_EXTERNAL_CLIENT_AUTH=none
+            KAFKA_CERTIFICATE_PASSWORD=secret
+            """));
+  }
+
+  @Test
+  void variablesTakePrecedenceOverMountedServerProperties() throws IOException {
+    container.write("/mnt/shared/config/server.properties", "num.partitions=2\nbroker.rack=a\n");
+
+    assertHas("num.partitions=3\nbroker.rack=a", container.broker("KAFKA_NUM_PARTITIONS=3"));
+  }
+
+  @Test
+  void podNameUsedAsNodeIdResolvesToPodOrdinalOrMatchingVoterId() {
+    assertHas("broker.id=2", container.broker("KAFKA_BROKER_ID=my-kafka-2"));
+    assertHas(
+        "node.id=11\noffsets.topic.replication.factor=3\ntransaction.state.log.min.isr=2",
+        container.broker(
+            """
+            KAFKA_NODE_ID=kafka-1
+            KAFKA_PROCESS_ROLES=broker,controller
+            KAFKA_CONTROLLER_QUORUM_VOTERS=10@kafka-0.svc:9093,11@kafka-1.svc:9093,12@kafka-10.svc:9093
+            """));
+  }
+}

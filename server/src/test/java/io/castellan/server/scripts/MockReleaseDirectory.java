@@ -1,0 +1,144 @@
+package io.castellan.server.scripts;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.scripts.ShellScriptRunner.ScriptResult;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * The layout of an unpacked release archive, with the real scripts and sample files, an empty jar
+ * and a fake {@code java}. Closing it kills the daemons that its scripts have started.
+ */
+final class MockReleaseDirectory implements AutoCloseable {
+  /**
+   * A fake {@code java} script that records its arguments and working directory. When started as a
+   * daemon, it keeps running without child processes and creates the ready file. If the test has
+   * supplied log contents, it writes those to the log instead of creating the ready file.
+   */
+  private static final String JAVA =
+      """
+      #!/usr/bin/env bash
+      printf '%s\\n' "$@" >"$JAVA_HOME/arguments"
+      pwd -P >"$JAVA_HOME/directory"
+      for word; do
+        case $word in
+          -XX:ArchiveClassesAtExit=*) echo archive >"${word#*=}"; exit ;;
+          -Dcastellan.log.file=*) log=${word#*=} ;;
+          -Dcastellan.readyFile=*) ready=${word#*=} ;;
+        esac
+      done
+      [ -n "$ready" ] || exit 0
+      echo $$ >>"$JAVA_HOME/pids"
+      mkfifo "$JAVA_HOME/$$"
+      if [ -e "$JAVA_HOME/log" ]; then cp "$JAVA_HOME/log" "$log"; else : >"$ready"; fi
+      read -rt 100 <>"$JAVA_HOME/$$"
+      """;
+
+  final Path home;
+  final Path java;
+
+  /** The environment of every script run. Tests may change it. */
+  final Map<String, String> environment = new HashMap<>();
+
+  private final Path scratch;
+
+  /** Creates the installation and a home directory for its user in a new directory. */
+  MockReleaseDirectory(Path dir) throws IOException {
+    scratch = Files.createDirectories(dir).toRealPath();
+    home = scratch.resolve("my castellan");
+    java = scratch.resolve("java");
+    Path project = ShellScriptRunner.projectBin().resolveSibling("");
+    for (String name : List.of("bin", "config")) {
+      Files.createDirectories(home.resolve(name));
+      try (Stream<Path> files = Files.list(project.resolve(name))) {
+        for (Path file : files.toList()) {
+          Files.copy(file, home.resolve(name).resolve(file.getFileName()));
+        }
+      }
+    }
+    write(home.resolve("conf/zoo_sample.cfg"), "");
+    write(home.resolve("lib/castellan-server.jar"), "");
+    write(home.resolve("lib/version"), "1.2.3\n");
+    write(java.resolve("release"), "JAVA_VERSION=\"17.0.9\"\n");
+    assertTrue(write(java.resolve("bin/java"), JAVA).toFile().setExecutable(true));
+    environment.putAll(
+        Map.of(
+            "JAVA_HOME", java.toString(),
+            "HOME", Files.createDirectory(scratch.resolve("user")).toString(),
+            "TMPDIR", Files.createDirectory(scratch.resolve("tmp")).toString(),
+            "XDG_STATE_HOME", "",
+            "XDG_CACHE_HOME", ""));
+  }
+
+  void makeReadOnly() throws IOException {
+    setMode("r-xr-xr-x");
+  }
+
+  ScriptResult run(String... args) throws Exception {
+    return new ShellScriptRunner(home.resolve("bin"), scratch).run(environment, args);
+  }
+
+  ScriptResult succeed(String... args) throws Exception {
+    ScriptResult result = run(args);
+    assertEquals(0, result.exitCode(), result::toString);
+    return result;
+  }
+
+  /** Runs a script that starts a daemon, and returns the daemon's pid. */
+  long startDaemon(String... args) throws Exception {
+    int before = daemonPids().size();
+    succeed(args);
+    List<Long> pids = daemonPids();
+    assertEquals(before + 1, pids.size(), "the number of daemons started");
+    return pids.get(before);
+  }
+
+  /** Returns the arguments of the latest {@code java} call. */
+  List<String> arguments() throws IOException {
+    return Files.readAllLines(java.resolve("arguments"));
+  }
+
+  /** Returns the working directory of the latest {@code java} call. */
+  Path workingDirectory() throws IOException {
+    return Path.of(Files.readString(java.resolve("directory")).strip());
+  }
+
+  /** Returns whether a process runs. A zombie has no command, and does not count. */
+  static boolean isRunning(long pid) {
+    return ProcessHandle.of(pid).flatMap(process -> process.info().command()).isPresent();
+  }
+
+  static Path write(Path file, String text) throws IOException {
+    Files.createDirectories(file.getParent());
+    return Files.writeString(file, text);
+  }
+
+  private List<Long> daemonPids() throws IOException {
+    Path pids = java.resolve("pids");
+    return Files.exists(pids)
+        ? Files.readAllLines(pids).stream().map(Long::valueOf).toList()
+        : List.of();
+  }
+
+  private void setMode(String mode) throws IOException {
+    for (Path dir : List.of(home, home.resolve("lib"))) {
+      Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString(mode));
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (long pid : daemonPids()) {
+      ProcessHandle.of(pid).ifPresent(ProcessHandle::destroyForcibly);
+    }
+    setMode("rwxr-xr-x");
+  }
+}

@@ -1,0 +1,30 @@
+package io.castellan.testkit;
+
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.util.Map;
+
+/**
+ * The complete config of one node, which stays the same across restarts.
+ *
+ * @param zooKeeperProperties the keys that ZooKeeper reads only from system properties
+ * @param broker the broker's config; empty if the node runs only ZooKeeper
+ * @param listeners the {@code host:port} of each Kafka listener by its name, in config order
+ */
+record EmbeddedNodeConfig(
+    int id,
+    Path directory,
+    int clientPort,
+    Map<String, String> zooCfg,
+    Map<String, String> zooKeeperProperties,
+    Map<String, String> broker,
+    Map<String, String> listeners) {
+  static final String HOST = "127.0.0.1";
+
+  // Uses 127.0.0.1 explicitly, because the servers listen there and the JVM's default loopback
+  // address may be ::1.
+  @SuppressWarnings("AddressSelection")
+  static InetSocketAddress address(int port) {
+    return new InetSocketAddress(HOST, port);
+  }
+}
