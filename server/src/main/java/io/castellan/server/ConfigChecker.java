@@ -124,14 +124,6 @@ final class ConfigChecker {
       }
       warnings.add(e.getMessage() + ". The dynamic config in ZooKeeper may correct this");
     }
-    String topics = config.settings().originals().get(InitialTopic.KEY);
-    if (topics != null) {
-      InitialTopic.parseAll(InitialTopic.KEY, topics);
-    }
-    String users = config.settings().originals().get(InitialScramUsers.KEY);
-    if (users != null) {
-      InitialScramUsers.parse(users);
-    }
   }
 
   private static void checkListeners(ListenerSettings listeners, boolean connectsToPeers) {

@@ -77,6 +77,7 @@ public record BrokerConfig(
    */
   public static BrokerConfig of(Settings settings) {
     UnsupportedPluginCheck.reject(settings);
+    validateInitialTopicsAndUsers(settings);
     return new BrokerConfig(
         settings,
         BrokerIdentity.of(settings),
@@ -155,6 +156,18 @@ public record BrokerConfig(
         shareGroups,
         shareState,
         clients);
+  }
+
+  /** The broker uses these keys late in its startup, but an error must stop it before it writes. */
+  private static void validateInitialTopicsAndUsers(Settings settings) {
+    String topics = settings.originals().get(InitialTopic.KEY);
+    if (topics != null) {
+      InitialTopic.parseAll(InitialTopic.KEY, topics);
+    }
+    String users = settings.originals().get(InitialScramUsers.KEY);
+    if (users != null) {
+      InitialScramUsers.parse(users);
+    }
   }
 
   /** Returns the warnings about the keys in server.properties, which the broker logs at startup. */

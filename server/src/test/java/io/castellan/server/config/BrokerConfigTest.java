@@ -125,7 +125,7 @@ class BrokerConfigTest {
 
   /**
    * Returns whether the given properties produce a parsed config that differs from the baseline.
-   * For the {@code group.*} and {@code *.algorithm} properties, a validation error also counts,
+   * For the {@code group.*}, {@code *.algorithm} and {@code castellan.initial.*} properties, a validation error also counts,
    * because it proves that the property is read.
    */
   private static boolean changesConfig(BrokerConfig baseline, Map<String, String> entries) {
@@ -133,7 +133,7 @@ class BrokerConfigTest {
       return !parsedRecords(baseline).equals(parsedRecords(BrokerConfig.of(entries)));
     } catch (ConfigException rejected) {
       return entries.keySet().stream()
-          .anyMatch(name -> name.matches("group\\.(consumer|share|streams)\\..*|.*\\.algorithm"));
+          .anyMatch(name -> name.matches("group\\.(consumer|share|streams)\\..*|.*\\.algorithm|castellan\\.initial\\..*"));
     }
   }
 

@@ -70,13 +70,12 @@ final class ZnodeQuotaEnforcer {
     Long previousWarningMs = lastWarningMs.get(warningKey);
     if (previousWarningMs == null || nowMs - previousWarningMs >= WARNING_INTERVAL_MS) {
       log.warn(
-          "ZooKeeper quota exceeded path={} {}={} {}Limit={}{}",
+          "ZooKeeper quota exceeded path={} quota={} usage={} limit={} writeRejected={}",
           prefix,
           dimension,
           newUsage,
-          hard ? "hard" : "soft",
           amount.limit(),
-          hard ? " (write rejected)" : "");
+          hard);
       lastWarningMs.remove(warningKey);
       lastWarningMs.put(warningKey, nowMs);
       if (lastWarningMs.size() > MAX_TRACKED_WARNINGS) {
