@@ -115,7 +115,7 @@ final class EnvironmentConfigLoader {
    * at INFO, because scripts wait for its startup messages.
    */
   void prepareStart(Logger log) throws StartException {
-    describe().forEach(line -> log.info("Effective config of {}", line));
+    describe().forEach(line -> log.info("Effective config from the environment variables, for {}", line));
     writeFiles();
     String level = variables.logLevel();
     if (level != null && System.getProperty("castellan.log.level") == null) {

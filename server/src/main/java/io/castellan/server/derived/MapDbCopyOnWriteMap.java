@@ -82,7 +82,7 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
     String version = Files.size(file) + " " + Files.getLastModifiedTime(file);
     if (!version.equals(verifiedVersion) && !hasValidChecksum()) {
       log.warn(
-          "Deleting a corrupt file of derived state; no Kafka or ZooKeeper data is lost file={}",
+          "Deleting a corrupt file of the console's metric history; no Kafka or ZooKeeper data is lost file={}",
           file);
       Files.deleteIfExists(file);
       return false;

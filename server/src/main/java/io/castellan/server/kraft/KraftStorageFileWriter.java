@@ -60,7 +60,7 @@ final class KraftStorageFileWriter {
           throw e;
         }
         log.warn(
-            "Failed to format a log directory directory={} reason={}", directory, e.getMessage());
+            "Failed to write meta.properties to a log directory directory={} reason={}", directory, e.getMessage());
       }
     }
   }

@@ -104,7 +104,7 @@ public final class MetadataQuorum implements AutoCloseable {
     ZooCfg zooKeeper = config.zooKeeper();
     if (zooKeeper != null) {
       log.info(
-          "Starting the controller as an embedded ZooKeeper server nodeId={} voters={} dataDir={}",
+          "Starting an embedded ZooKeeper server to hold the cluster metadata, because process.roles includes controller nodeId={} voters={} dataDir={}",
           config.node().nodeId(),
           config.voters(),
           zooKeeper.disk().dataDir());

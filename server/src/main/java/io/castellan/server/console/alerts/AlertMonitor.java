@@ -128,8 +128,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
     Integer sender = otherSender(brokers, cluster.servers().brokerAddresses(access.listenerName()));
     if (sender != null && !sender.equals(otherSender)) {
       log.info(
-          "The console of the broker with the lowest id sends the alerts. If that broker has no"
-              + " webhook, set castellan.console.alert.sender=always on this one senderId={}",
+          "This node does not send alerts, because the broker with the lowest id sends them. If that broker has no webhook, set castellan.console.alert.sender=always on this one senderId={}",
           sender);
     }
     otherSender = sender;

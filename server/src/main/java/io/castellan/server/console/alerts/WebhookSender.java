@@ -82,7 +82,7 @@ final class WebhookSender implements AutoCloseable {
       }
       if (failure == null) {
         lastFailure = null;
-        log.info("Sent an alert status={} id={}", notification.status(), notification.id());
+        log.info("Sent an alert to the webhook status={} id={}", notification.status(), notification.id());
       } else {
         drop(notification, failure.reason());
       }
@@ -94,8 +94,7 @@ final class WebhookSender implements AutoCloseable {
   private void drop(AlertNotification notification, String reason) {
     lastFailure = reason;
     log.warn(
-        "Failed to send an alert. Check castellan.console.alert.webhook.url and its receiver"
-            + " status={} id={} reason=[{}]",
+        "Failed to send an alert. Check castellan.console.alert.webhook.url and its receiver status={} id={} reason=[{}]",
         notification.status(),
         notification.id(),
         reason);

@@ -149,8 +149,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
     }
     return access != null && access.background() != null
         ? null
-        : "History is off, because the console has no Kafka credentials of its own. Put them in a"
-            + " client properties file, and name it in castellan.console.command.config.";
+        : "History is off, because the console has no Kafka credentials of its own. Put them in a client properties file, and name it in castellan.console.command.config.";
   }
 
   /** Returns why recent history may be incomplete, or null. It names no topic or group. */
@@ -160,8 +159,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
       return "The last sample failed. " + lastFailure;
     }
     if (lacksPermissions) {
-      return "The console's own Kafka user needs Describe permission on the cluster, the topics"
-          + " and the groups. Its credentials are in castellan.console.command.config.";
+      return "The console's own Kafka user needs Describe permission on the cluster, the topics and the groups. Its credentials are in castellan.console.command.config.";
     }
     MetricHistoryStore current = store();
     return current != null && current.dropsSeries()
@@ -230,7 +228,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
     // server logs the reason itself.
     if (failure == null && cluster.servers().reasonNotReady() == null) {
       log.warn(
-          "Failed to sample the cluster for the console's history reason=[{}]", e.getMessage());
+          "Failed to collect the cluster metrics for the console's charts reason=[{}]", e.getMessage());
       log.debug("Sampling failed", e);
     }
     failure = reason;
@@ -245,7 +243,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
       } catch (RuntimeException e) {
         if (!Thread.currentThread().isInterrupted()) {
           log.warn(
-              "Failed to process a cluster sample listener={}", listener.getClass().getName(), e);
+              "The console failed to evaluate the latest cluster metrics, for example for its alerts listener={}", listener.getClass().getName(), e);
         }
       }
     }

@@ -104,8 +104,7 @@ final class MetricHistoryStore implements AutoCloseable {
         return new MetricHistoryStore(config, directory, journal, recent);
       } catch (IOException | RuntimeException e) {
         log.warn(
-            "Keeping the console's history in memory only. Set castellan.console.history.dir to a"
-                + " writable directory that no other console uses dir={} reason=[{}]",
+            "Keeping the console's metric history in memory only. Set castellan.console.history.dir to a writable directory that no other console uses dir={} reason=[{}]",
             directory,
             e.toString());
       }
@@ -124,8 +123,7 @@ final class MetricHistoryStore implements AutoCloseable {
     }
     if (dropped > 0 && !dropsSeries) {
       log.warn(
-          "The cluster has more topics and groups than the console's history can hold, so some have"
-              + " no charts maxSeries={} droppedSeries={}",
+          "The cluster has more topics and groups than the console's metric history can hold, so some have no charts maxSeries={} droppedSeries={}",
           maxSeries,
           dropped);
     }
@@ -152,8 +150,7 @@ final class MetricHistoryStore implements AutoCloseable {
         return; // The console is shutting down. The next start finds the samples in the journal.
       }
       log.warn(
-          "Failed to archive the console's history, so its charts will have a gap dir={}"
-              + " reason=[{}]",
+          "Failed to archive the console's metric history, so its charts will have a gap dir={} reason=[{}]",
           directory,
           e.toString());
     }
@@ -209,8 +206,7 @@ final class MetricHistoryStore implements AutoCloseable {
   private void onJournalFailure(IOException e) {
     if (!isJournalFailing) {
       log.warn(
-          "Failed to write the console's history, so a restart would lose recent samples dir={}"
-              + " reason=[{}]",
+          "Failed to write the console's metric history, so a restart would lose recent samples dir={} reason=[{}]",
           directory,
           e.getMessage());
     }
@@ -240,7 +236,7 @@ final class MetricHistoryStore implements AutoCloseable {
           archive.read(
               selections, MetricHistoryResolution.covering(rangeMs), fromMs, archivedUntilMs);
     } catch (IOException e) {
-      log.warn("Failed to read the console's history dir={} reason=[{}]", directory, e.toString());
+      log.warn("Failed to read the console's metric history dir={} reason=[{}]", directory, e.toString());
       older = new MetricSampleTable();
     }
     return older

@@ -67,7 +67,7 @@ final class InitialScramCredentials {
         error -> complete(written, true, user, error));
     boolean stored = await(written);
     if (stored) {
-      log.info("Stored SCRAM credentials user={}", user);
+      log.info("Created the SCRAM credentials of a user in castellan.initial.scram.users user={}", user);
     }
     return stored;
   }

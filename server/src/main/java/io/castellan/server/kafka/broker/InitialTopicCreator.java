@@ -78,7 +78,7 @@ final class InitialTopicCreator {
       validated = ValidatedNewTopic.validate(spec, image, config);
     } catch (InvalidAdminRequestException e) {
       if (e.error().code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
-        log.error("Failed to create an initial topic topic={} reason={}", name, e.getMessage());
+        log.error("Failed to create a topic that is listed in castellan.initial.topics topic={} reason={}", name, e.getMessage());
       }
       done.run();
       return;
@@ -92,9 +92,9 @@ final class InitialTopicCreator {
 
   private void onCreated(String name, ErrorCode error, Runnable done) {
     if (error == ErrorCode.NONE) {
-      log.info("Created an initial topic topic={}", name);
+      log.info("Created a topic that is listed in castellan.initial.topics topic={}", name);
     } else if (error != ErrorCode.TOPIC_ALREADY_EXISTS) {
-      log.error("Failed to create an initial topic topic={} reason={}", name, error);
+      log.error("Failed to create a topic that is listed in castellan.initial.topics topic={} reason={}", name, error);
       done.run();
       return;
     }

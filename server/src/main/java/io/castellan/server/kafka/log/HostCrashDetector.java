@@ -84,8 +84,7 @@ public final class HostCrashDetector {
       return true;
     } catch (StorageException e) {
       log.warn(
-          "Failed to write the host's boot ID to a log directory; check the disk. The next startup"
-              + " cannot distinguish a power loss from a process crash reason={}",
+          "Failed to write the host's boot ID to a log directory; check the disk. The next startup cannot distinguish a power loss from a process crash reason={}",
           e.getMessage());
       return false;
     }
@@ -102,9 +101,7 @@ public final class HostCrashDetector {
       Files.writeString(file, DATA_LOSS_MARKER);
     } catch (IOException e) {
       log.warn(
-          "Failed to write the marker that flags a log directory for possible data loss; check the"
-              + " disk. The next startup still verifies its unflushed batches in the background"
-              + " file={} reason={}",
+          "Failed to record on disk that a log directory may have lost records in a host crash; check the disk file={} reason={}",
           file,
           e.toString());
     }

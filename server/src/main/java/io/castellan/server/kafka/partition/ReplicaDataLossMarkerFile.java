@@ -36,8 +36,7 @@ final class ReplicaDataLossMarkerFile {
           : OptionalLong.of(Math.max(0, Long.parseLong(text.strip())));
     } catch (StorageException | NumberFormatException e) {
       log.warn(
-          "Cannot read a replica's data loss marker file; the whole partition will be replicated"
-              + " again if another replica is in sync file={}",
+          "Cannot read the file that says from which offset a replica has lost records; the whole partition will be replicated again if another replica is in sync file={}",
           file);
       return OptionalLong.of(0);
     }
@@ -52,9 +51,7 @@ final class ReplicaDataLossMarkerFile {
       new CheckpointFile(directory.resolve(NAME)).write(fromOffset + "\n");
     } catch (StorageException e) {
       log.warn(
-          "Failed to write the data loss marker file of a replica that lost records. Do not restart"
-              + " the broker until the replica is back in the ISR directory={} firstLostOffset={}"
-              + " reason={}",
+          "Failed to record on disk that a replica has lost records. Do not restart the broker until the replica has rejoined the ISR. directory={} firstLostOffset={} reason={}",
           directory,
           fromOffset,
           e.getMessage());

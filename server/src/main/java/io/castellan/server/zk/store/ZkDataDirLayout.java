@@ -51,8 +51,7 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
     if (!layout.snapshotDirectory.equals(layout.logDirectory)) {
       failIfMisplaced(
           list(layout.snapshotDirectory, LOG_PREFIX),
-          "found a transaction log in the snapshot directory. Check dataLogDir, or move the file"
-              + " there");
+          "found a transaction log in the snapshot directory. Check dataLogDir, or move the file there");
       failIfMisplaced(
           list(layout.logDirectory, SNAPSHOT_PREFIX),
           "found a snapshot in the log directory. Check dataDir, or move the file there");
@@ -131,7 +130,7 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
       for (Path file : files) {
         if (!file.endsWith(PreallocatedTxnLog.NAME)) {
           DurableFileOps.delete(file);
-          log.info("Deleted a snapshot that was not finished before the last stop file={}", file);
+          log.info("Deleted an incomplete ZooKeeper snapshot that the previous process left behind file={}", file);
         }
       }
     } catch (IOException e) {

@@ -105,8 +105,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     if (!Files.isDirectory(version2)) {
       throw StorageException.invalidState(
           version2,
-          "the directory does not exist and zookeeper.datadir.autocreate is false. Create it or"
-              + " enable that setting");
+          "the directory does not exist and zookeeper.datadir.autocreate is false. Create it or enable that setting");
     }
   }
 
@@ -157,8 +156,7 @@ public final class ZkDataDirectories implements AutoCloseable {
       if (!disk.createDatabase() && !layout.mayBeEmpty()) {
         throw StorageException.invalidState(
             layout.snapshotDirectory(),
-            "no snapshot or transaction log was found. Restore the data, or create a file named"
-                + " initialize in "
+            "no snapshot or transaction log was found. Restore the data, or create a file named initialize in "
                 + disk.dataDir()
                 + " to start empty with zookeeper.db.autocreate=false");
       }
@@ -168,8 +166,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     txnLog.recoveryFiles().rescan(layout, tree.lastZxid());
     if (tree.digestMismatchCount() > 0) {
       log.error(
-          "The recovered data tree does not match the digests in the snapshot and transaction log,"
-              + " so the data may be corrupt digestMismatches={} dir={}",
+          "The recovered data tree does not match the digests in the snapshot and transaction log, so the data may be corrupt digestMismatches={} dir={}",
           tree.digestMismatchCount(),
           layout.logDirectory());
     }
@@ -217,16 +214,14 @@ public final class ZkDataDirectories implements AutoCloseable {
     List<Path> missing = findMissingFiles();
     if (!missing.isEmpty()) {
       log.warn(
-          "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before"
-              + " shutdown files={}",
+          "Files that ZooKeeper needs for a restart were deleted; writing a snapshot before shutdown files={}",
           missing);
       try {
         restoreDerivedFiles();
         writeSnapshot(new ZkSnapshotContents(tree.lastZxid(), tree.sessions(), tree.image()));
       } catch (StorageException e) {
         log.error(
-            "Failed to write a ZooKeeper snapshot to replace deleted data files at shutdown;"
-                + " restore those files before the next start: {}",
+            "ZooKeeper's data files were deleted while the server was running, and writing a new snapshot during shutdown failed. Restore the files before the next start: {}",
             e.getMessage());
       }
     }
@@ -262,8 +257,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     }
     if (!loader.lastZxidKnown()) {
       throw new JuteException(
-          "The snapshot does not end with its last processed zxid, which ZooKeeper 3.9 and later"
-              + " write");
+          "The snapshot does not end with its last processed zxid, which ZooKeeper 3.9 and later write");
     }
   }
 
@@ -305,8 +299,7 @@ public final class ZkDataDirectories implements AutoCloseable {
       lane.execute(() -> purge(lane, config));
     } else {
       log.info(
-          "Autopurge is disabled, so old snapshots and transaction logs remain until zkCleanup.sh"
-              + " is run autopurge.purgeInterval=0");
+          "Autopurge is disabled, so old snapshots and transaction logs remain until zkCleanup.sh is run autopurge.purgeInterval=0");
     }
   }
 

@@ -264,8 +264,7 @@ public final class OffsetCheckpoints {
       }
       corruptCheckpoints.add(checkpoint);
       LOG.warn(
-          "Rebuilding the damaged checkpoint file of a log directory's offsets file={} reason=[{}]"
-              + " effect=[{}]",
+          "Rebuilding the damaged checkpoint file that holds a log directory's partition offsets file={} reason=[{}] effect=[{}]",
           path.resolve(checkpoint),
           e.getMessage(),
           consequence(checkpoint));
@@ -286,7 +285,7 @@ public final class OffsetCheckpoints {
         && (hadCleanShutdown
             || (checkpoint.equals(RECOVERY_POINT_CHECKPOINT) && !names.contains(checkpoint)))) {
       LOG.warn(
-          "Rebuilding the missing or empty checkpoint file {}. As a result, {}",
+          "Rebuilding the missing or empty checkpoint file that holds a log directory's partition offsets file={} effect=[{}]",
           path.resolve(checkpoint),
           consequence(checkpoint));
     }
@@ -318,8 +317,7 @@ public final class OffsetCheckpoints {
     return switch (checkpoint) {
       case RECOVERY_POINT_CHECKPOINT -> "crash recovery will scan every segment";
       case LOG_START_OFFSET_CHECKPOINT ->
-          "records that DeleteRecords removed from the oldest segment of a log can be read again,"
-              + " so repeat that request if it matters";
+          "records that DeleteRecords removed from the oldest segment of a log can be read again, so repeat that request if it matters";
       case CLEANER_CHECKPOINT -> "compacted logs will be compacted again from the log start offset";
       default ->
           "consumers see the records of a replicated partition once its followers have fetched";
