@@ -104,7 +104,8 @@ public final class EmbeddedServer {
   private static void endGlobalExecutorThread() {
     GlobalEventExecutor executor = GlobalEventExecutor.INSTANCE;
     try {
-      // A task that arrives just after the interrupt keeps the thread alive, so try repeatedly.
+      // Retry, because a task that is submitted just after the interrupt keeps Netty's executor
+      // thread alive.
       for (int attempt = 0; attempt < 100; attempt++) {
         executor.execute(() -> Thread.currentThread().interrupt());
         if (executor.awaitInactivity(10, TimeUnit.MILLISECONDS)) {

@@ -28,7 +28,10 @@ import org.slf4j.LoggerFactory;
 final class EmbeddedWebConsole implements InProcessServerStatus, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(EmbeddedWebConsole.class);
 
-  /** The listener to use if the config names none. The scripts set it for the sample config. */
+  /**
+   * The system property with the web console's listener address, used if the config sets none. The
+   * start scripts set it when they run the sample config.
+   */
   static final String DEFAULT_LISTENER_PROPERTY = "castellan.console.default.listener";
 
   private final ServerConfig config;
@@ -137,8 +140,9 @@ final class EmbeddedWebConsole implements InProcessServerStatus, AutoCloseable {
   }
 
   /**
-   * Returns the advertised address, which the broker's certificate names, and then the bound one,
-   * which works even if the advertised address is wrong.
+   * Returns the addresses at which the console can reach the local broker's listener. The
+   * advertised address comes first, because it matches the broker's TLS certificate. The bound
+   * address follows as a fallback.
    */
   @Override
   public List<HostPort> brokerAddresses(String listenerName) {

@@ -30,8 +30,8 @@ final class EnvironmentConfigLoader {
   private final ServerConfig config;
 
   /**
-   * Translates the variables and validates the result, including the files and directories that it
-   * names. Installs the JAAS config, but writes nothing.
+   * Translates the environment variables into a server config and validates it, including the files
+   * and directories that it names. Installs the JAAS config, but writes no files.
    *
    * @throws ConfigException with a one-line message that names the variable
    */
@@ -61,7 +61,7 @@ final class EnvironmentConfigLoader {
       return new EnvironmentConfigLoader(
           commandLine.overrides(), environment, systemProperties, Path.of("/"));
     } catch (ConfigException e) {
-      // The message may quote a value that contains line breaks.
+      // Escape the error message, because it may quote a config value that contains line breaks.
       throw new ConfigException(LogMessageEscaper.escape(String.valueOf(e.getMessage())));
     }
   }

@@ -73,7 +73,10 @@ public final class Node implements AutoCloseable {
   private final boolean haltsOnFailure;
   private final CompletableFuture<Throwable> stoppedByFailure = new CompletableFuture<>();
 
-  /** Guards the next two fields. Unlike the node's monitor, it is never held while waiting. */
+  /**
+   * Guards {@code startingThread} and {@code fatalFailure}. Unlike the node's monitor, this lock is
+   * never held during a blocking call.
+   */
   private final Object failureLock = new Object();
 
   private @Nullable Thread startingThread = Thread.currentThread();
@@ -131,7 +134,9 @@ public final class Node implements AutoCloseable {
     synchronized (failureLock) {
       startingThread = null;
       if (fatalFailure != null) {
-        boolean unused = Thread.interrupted(); // The interrupt came from stopAfterFailure.
+        // This thread was interrupted by stopAfterFailure, so report the fatal failure that caused
+        // the interrupt.
+        boolean unused = Thread.interrupted();
         startFailure = new StartException(fatalFailure);
       }
     }
@@ -147,7 +152,8 @@ public final class Node implements AutoCloseable {
       throws Exception {
     ZooCfg member = kraft == null ? zooKeeper : kraft.zooKeeper();
     prepareNativeLibraries(member, broker);
-    // The console starts first and closes last, so that health checks get a response throughout.
+    // Start the web console first and close it last, so that health checks are answered during
+    // startup and shutdown.
     EmbeddedWebConsole nodeConsole =
         resources.add(
             new EmbeddedWebConsole(
@@ -342,7 +348,8 @@ public final class Node implements AutoCloseable {
 
   /**
    * Stops the node after a lane has failed. Requests that the lane has not yet acknowledged get no
-   * response. A process halts without closing its components, so that nothing more is written.
+   * response. If the node owns the process, the JVM halts without closing any component, so that
+   * nothing more is written to disk.
    */
   private void onLaneFailure(Lane lane, Throwable cause) {
     if (!haltsOnFailure) {
@@ -378,12 +385,14 @@ public final class Node implements AutoCloseable {
       fatalFailure = failure;
       LOG.error("The node is stopping because {}", reason);
       if (startingThread != null) {
-        // It may be waiting for the failed lane. It closes the node and throws the failure.
+        // Interrupt the startup thread, which may be waiting for the failed lane. That thread then
+        // closes the node and throws the failure.
         startingThread.interrupt();
         return;
       }
     }
-    // The caller is a lane or an event loop, which cannot wait for its own termination.
+    // Stop the node on a new thread. The caller runs on a lane or an event loop, which cannot wait
+    // for its own termination.
     Lane stopper = new Lane("node-stopper", 1, Clock.SYSTEM, (lane, stopFailure) -> {});
     stopper.execute(
         () -> {

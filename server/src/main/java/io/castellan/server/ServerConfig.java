@@ -86,7 +86,9 @@ record ServerConfig(
     return new ServerConfig(null, config.broker(), config, warnings);
   }
 
-  /** Returns the warnings about the keys that were passed to {@link #withKafka}. */
+  /**
+   * Returns the warnings about the Kafka config keys, such as unknown keys and keys without effect.
+   */
   KeyReport kafkaReport() {
     return kraft != null ? kraft.report() : Objects.requireNonNull(broker).report();
   }

@@ -116,7 +116,7 @@ class CastellanTest {
    * systemd.
    */
   @Test
-  void zooKeeperSurvivesFailedBrokerStartupAndLaterShutdownReturnsExitCode1() throws Exception {
+  void zooKeeperKeepsRunningAfterBrokerFailsToStart() throws Exception {
     int port = FreePorts.free();
     Files.createDirectory(directory.resolve("zookeeper"));
     Files.writeString(directory.resolve("zookeeper/myid"), "1");

@@ -45,15 +45,14 @@ class ConfigCheckCommandTest {
             + " config",
         "castellan.initial.topics=orders | orders is not in the format"
       })
-  void reportsWhatWouldStopTheBroker(String lines, String expected) {
+  void configCheckFailsForInvalidBrokerConfig(String lines, String expected) {
     ConfigException error = assertThrows(ConfigException.class, () -> checkBroker(lines));
 
     assertTrue(String.valueOf(error.getMessage()).contains(expected), error.getMessage());
   }
 
   @Test
-  void onlyKafkaListenersWithoutAuthenticationOnNetworkAddressesAreReportedAsOpen()
-      throws IOException {
+  void warnsAboutUnauthenticatedKafkaListenerOnNonLoopbackAddress() throws IOException {
     assertLinesMatch(
         List.of(
             "Warning: The Kafka listener PLAINTEXT is open to the network without authentication.*"
@@ -77,7 +76,8 @@ class ConfigCheckCommandTest {
         "clientPortAddress=::1 admin.serverPort=8080 | AdminServer",
         "clientPortAddress=::1 initLimit=5 syncLimit=5 server.1=a:1:2 server.2=b:1:2 | quorum port"
       })
-  void openZooKeeperPortsAreReported(String lines, String expected) throws IOException {
+  void warnsAboutZooKeeperPortsReachableWithoutAuthentication(String lines, String expected)
+      throws IOException {
     Files.writeString(directory.resolve("myid"), "1");
 
     List<String> open =
@@ -94,7 +94,10 @@ class ConfigCheckCommandTest {
     return check("--server-properties", "server.properties", base + " " + lines);
   }
 
-  /** Checks a file whose lines are given with spaces between them. */
+  /**
+   * Writes a config file and runs {@code castellan check} on it. Spaces in {@code lines} become
+   * line breaks.
+   */
   private List<String> check(String option, String name, String lines) throws IOException {
     Path file = Files.writeString(directory.resolve(name), lines.replace(' ', '\n'));
     return ConfigCheckCommand.run(

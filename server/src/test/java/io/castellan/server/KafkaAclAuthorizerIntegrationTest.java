@@ -151,7 +151,7 @@ class KafkaAclAuthorizerIntegrationTest {
   }
 
   @Test
-  void logsDeniedTopicCreationButNotDenialsThatOnlyFilterTopicList() throws Exception {
+  void logsDeniedCreateTopicsButNotTopicsHiddenFromListing() throws Exception {
     create(zk, "/kafka-acl/Cluster/kafka-cluster", acl("User:ANONYMOUS", "ClusterAction"), OPEN);
     create(zk, "/kafka-acl/Topic/own", acl("User:ANONYMOUS", "Create"), OPEN);
     create(zk, "/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);

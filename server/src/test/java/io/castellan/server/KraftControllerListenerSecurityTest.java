@@ -37,7 +37,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that the embedded ensemble is no more exposed than the controller listener. */
+/**
+ * Tests that the controller listener's TLS, SASL and authorization settings also protect the
+ * embedded ZooKeeper ensemble.
+ */
 @Timeout(180)
 class KraftControllerListenerSecurityTest {
   private static final String PREFIX = "listener.name.controller.";
@@ -55,7 +58,7 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
-  void zooKeeperClientGetsNoSessionEvenOnAPlaintextListener() throws Exception {
+  void plaintextControllerListenerRejectsZooKeeperClients() throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {
       cluster.define(1, "controller", Map.of());
       cluster.start(1);
@@ -63,8 +66,8 @@ class KraftControllerListenerSecurityTest {
 
       assertZooKeeperClientIsRefused(port);
       assertEquals("", exchange(new Socket(InetAddress.getLoopbackAddress(), port), ascii("srvr")));
-      // Control case: this listener accepts the handshake frame, so its rejection in the other
-      // tests is not due to its format.
+      // Sanity check: a plaintext listener accepts this handshake frame. So when a secured listener
+      // rejects the frame in other tests, the cause is not a malformed frame.
       try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
         socket.getOutputStream().write(hello("CLIENT"));
         assertEquals("\0\0\0\2OK", text(socket.getInputStream().readNBytes(6)));
@@ -73,7 +76,7 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
-  void mutualTlsProtectsAllProtocols() throws Exception {
+  void controllerListenerWithMutualTlsRejectsClientsWithoutCertificate() throws Exception {
     Map<String, String> config = authorized("User:node");
     config.putAll(tls("SSL"));
     config.put(PREFIX + "ssl.client.auth", "required");
@@ -127,7 +130,7 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
-  void scramCredentialsFromFormatAuthenticateTheVotersBeforeAndAfterARestart() throws Exception {
+  void controllersAuthenticateWithScramCredentialsFromStorageFormat() throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2)) {
       cluster.define(1, "controller", scram("secret"));
       cluster.define(2, COMBINED, scram("secret"));

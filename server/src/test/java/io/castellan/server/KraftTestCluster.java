@@ -94,7 +94,10 @@ final class KraftTestCluster implements AutoCloseable {
     }
   }
 
-  /** Starts nodes at the same time, and throws the failure of the first that does not start. */
+  /**
+   * Starts the given nodes in parallel and waits for them. If a node fails to start, its exception
+   * is rethrown.
+   */
   void start(int... ids) throws Exception {
     List<Future<?>> starts = new ArrayList<>();
     for (int id : ids) {
@@ -133,7 +136,8 @@ final class KraftTestCluster implements AutoCloseable {
   @Override
   public void close() {
     starters.shutdownNow();
-    // A clean shutdown would wait for the quorum that the other nodes have already left.
+    // Kill the nodes. In a clean shutdown, the last nodes would wait for a quorum that no longer
+    // exists.
     running.values().forEach(Node::kill);
   }
 }

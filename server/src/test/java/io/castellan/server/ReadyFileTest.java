@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class ReadyFileTest {
   @Test
-  void listsThePidThenZooKeeperThenTheInterBrokerListener() {
+  void readyFileListsPidAndZooKeeperAndKafkaAddresses() {
     ZooCfg zooKeeper = ZooCfg.of(Map.of("dataDir", "/data", "clientPort", "2181"), Map.of());
     BrokerConfig broker =
         BrokerConfig.of(

@@ -156,14 +156,15 @@ class StartupFromEnvVarsTest {
 
       start(container("kafka2", "/kafka"), broker + "KAFKA_PORT=$OTHER");
       while (!admin.listTopics().names().get().contains("replicated")) {
-        Thread.onSpinWait(); // The test's timeout fails it if the topic is never created.
+        // If the topic is never created, the test's timeout fails the test.
+        Thread.onSpinWait();
       }
     }
     assertEquals("1\n", Files.readString(zooKeeper.path("/data/myid")));
   }
 
   @Test
-  void bitnamiImagesRequireSaslForKafkaAndZooKeeper() throws Exception {
+  void bitnamiVariablesEnableSaslForKafkaAndZooKeeper() throws Exception {
     start(
         container("both", "/bitnami"),
         """

@@ -150,7 +150,7 @@ public enum ErrorCode {
   public enum Retry {
     /** The client does not retry; the error reaches the application. */
     NO,
-    /** The client resends the request. */
+    /** The client retries the request on the same broker. */
     SAME_BROKER,
     /** The client refreshes its metadata before it retries, because the leader may have changed. */
     FRESH_METADATA

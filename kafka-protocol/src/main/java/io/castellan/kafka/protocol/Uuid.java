@@ -41,7 +41,10 @@ public record Uuid(long mostSignificantBits, long leastSignificantBits)
     return mostSignificantBits == 0 && leastSignificantBits == 0;
   }
 
-  /** Compares the two halves as signed longs, as Apache Kafka does. */
+  /**
+   * Compares UUIDs by their most significant and then their least significant 64 bits. Both are
+   * compared as signed longs, as in Apache Kafka.
+   */
   @Override
   public int compareTo(Uuid other) {
     int byMost = Long.compare(mostSignificantBits, other.mostSignificantBits);

@@ -100,8 +100,8 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
   private static @Nullable Configuration configuration(@Nullable String file) throws IOException {
     if (file == null) {
       if (EmbeddedServerFlag.isEnabled()) {
-        // The JVM caches its default configuration on first use, even an empty one, and would then
-        // ignore a JAAS file that the application names later.
+        // Do not load the JVM's default JAAS configuration when embedded in an application. The JVM
+        // would cache it and then ignore a JAAS file that the application sets later.
         return null;
       }
       try {

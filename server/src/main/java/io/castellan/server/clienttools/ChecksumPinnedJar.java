@@ -18,22 +18,25 @@ import java.util.HexFormat;
 record ChecksumPinnedJar(String sha256, long bytes, String coordinates) {
   private static final int CHECKSUM_PREFIX_LENGTH = 12;
 
-  /** Pins the current content of a file. */
+  /** Creates a lock file entry with the jar's current size and SHA-256 checksum. */
   static ChecksumPinnedJar of(String coordinates, Path file) throws IOException {
     return new ChecksumPinnedJar(sha256(file), Files.size(file), coordinates);
   }
 
   /**
-   * Returns the jar's name in a tools directory; {@code bin/tools/launcher.sh} derives the same
-   * name. It includes part of the checksum, so releases and Castellan versions can share a
-   * directory, and a launcher only has to check that the file exists.
+   * Returns the jar's file name in the tools directory. {@code bin/tools/launcher.sh} derives the
+   * same name. The name includes part of the jar's checksum, so different versions can share a
+   * directory, and the script only has to check that the file exists.
    */
   String fileName() {
     String withoutGroup = coordinates.substring(coordinates.indexOf(':') + 1).replace(':', '-');
     return withoutGroup + "-" + sha256.substring(0, CHECKSUM_PREFIX_LENGTH) + ".jar";
   }
 
-  /** Returns whether the file is readable and has the pinned content. */
+  /**
+   * Returns whether the jar file is readable and has the size and SHA-256 checksum given in the
+   * lock file.
+   */
   boolean matches(Path file) throws IOException {
     return Files.isReadable(file) && Files.size(file) == bytes && sha256(file).equals(sha256);
   }

@@ -11,12 +11,12 @@ final class ClientToolsException extends Exception {
     this.exitCode = exitCode;
   }
 
-  /** A failure of the network, the repository or the file system. */
+  /** Creates an exception for a failure of the network, the Maven repository or the file system. */
   static ClientToolsException failure(String message) {
     return new ClientToolsException(message, 1);
   }
 
-  /** An invalid argument, variable or file. */
+  /** Creates an exception for an invalid command-line argument, environment variable or file. */
   static ClientToolsException invalidInput(String message) {
     return new ClientToolsException(message, 2);
   }

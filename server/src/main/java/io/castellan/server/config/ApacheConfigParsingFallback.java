@@ -361,7 +361,7 @@ final class ApacheConfigParsingFallback {
     }
   }
 
-  /** Converts names to paths, skipping invalid ones. */
+  /** Converts directory names to {@code Path} objects, skipping names that are not valid paths. */
   private static List<Path> paths(List<String> names) {
     List<Path> paths = new ArrayList<>();
     for (String name : names) {

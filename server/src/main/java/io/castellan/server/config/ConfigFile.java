@@ -161,10 +161,9 @@ final class ConfigFile {
     List<String> warnings = new ArrayList<>();
     List<String> differences = differences();
     if (!differences.isEmpty()) {
-      // This warning asks the operator to correct the config lines that Apache's servers would
-      // parse differently. But Castellan may be using Apache's interpretation of a line in order to
-      // find existing data, and correcting that line would hide the data. In that case, tell the
-      // operator to read the other warnings first.
+      // The warning below asks the operator to correct lines that Apache Kafka or ZooKeeper would
+      // parse differently. Correcting a line is risky if existing data is stored under Apache's
+      // reading of it. In that case, tell the operator to read the other warnings first.
       boolean caution = usesLiteralValue || chrootUndecided;
       warnings.add(
           ConfigFileCharsetDecoder.differenceWarning(path, product, differences)

@@ -4,7 +4,7 @@ import java.util.Collection;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Suggests the known name that a misspelled name was meant to be. */
+/** Suggests the correct spelling for a misspelled config key. */
 final class ConfigNameTypoSuggester {
   private ConfigNameTypoSuggester() {}
 

@@ -74,8 +74,8 @@ public final class ConfigProviderResolver {
   }
 
   /**
-   * Returns the entries with all references to listed providers resolved. Other references are left
-   * unchanged.
+   * Returns the config entries with references to the providers in {@code config.providers}
+   * resolved. References to other providers are left unchanged.
    *
    * @throws ConfigException naming the key whose reference cannot be resolved
    */

@@ -5,8 +5,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Defines, per kind of key, what {@link LenientPropertiesParser} may strip from or normalize in a
- * value.
+ * The rules by which {@link LenientPropertiesParser} cleans up a config value, for example by
+ * stripping comments and quotes. Each kind of value has its own rules.
  */
 enum ConfigValueNormalizationRules {
   /**
@@ -14,11 +14,11 @@ enum ConfigValueNormalizationRules {
    * quotes are stripped, and whitespace and punctuation are normalized.
    */
   PLAIN,
-  /** A file name. Comments and quotes are stripped. */
+  /** The syntax of a config value that is a file path. Comments and quotes are stripped. */
   PATH,
   /**
-   * A comma-separated list of file names. Full-width commas, as typed on Chinese keyboards, are
-   * also accepted as separators.
+   * The syntax of a config value that is a comma-separated list of file paths. Full-width commas,
+   * as typed on Chinese keyboards, are also accepted as separators.
    */
   PATH_LIST,
   /**

@@ -103,7 +103,8 @@ public record ConsoleAlertConfig(
         return url;
       }
     } catch (URISyntaxException e) {
-      // The exception's message contains the secret URL, so throw the error below instead.
+      // Discard this exception, because its message contains the secret webhook URL. A
+      // ConfigException without the URL is thrown below.
     }
     throw new ConfigException(
         WEBHOOK_URL + " is not a valid URL. Use http[s]://HOST[:PORT]/PATH, percent-encoded");

@@ -67,9 +67,9 @@ public record ConsoleConfig(
   }
 
   /**
-   * Like {@link #ofServer}, for a KRaft-style config. The console does not show the embedded
-   * ensemble, which admits only brokers and controllers. A node without a broker therefore serves
-   * only metrics and health checks.
+   * Reads the web console config of a node with a KRaft-style config; compare {@link #ofServer}.
+   * The console does not show the embedded ZooKeeper ensemble, because only brokers and controllers
+   * may connect to it. A controller-only node therefore serves only metrics and health checks.
    *
    * @param settings the keys of server.properties
    */
@@ -122,7 +122,8 @@ public record ConsoleConfig(
   }
 
   /**
-   * Creates the config of a console that runs without a server.
+   * Creates the config of a standalone web console, whose process runs no broker or ZooKeeper
+   * server.
    *
    * @param entries the {@code castellan.console.*} keys, including the listener
    * @param bootstrapServers the brokers, or empty to show only ZooKeeper
@@ -298,12 +299,15 @@ public record ConsoleConfig(
     return file == null || file.isEmpty() ? null : KafkaClientSecurityConfig.read(Path.of(file));
   }
 
-  /** Returns whether the pages and the API are served, besides metrics and health checks. */
+  /**
+   * Returns whether the web console serves its HTML pages and JSON API. If not, it serves only
+   * metrics and health checks.
+   */
   public boolean isUiEnabled() {
     return settings.getBoolean(UI_ENABLED);
   }
 
-  /** Returns whether every change is refused. */
+  /** Returns whether the web console is read-only. */
   public boolean isReadOnly() {
     return settings.getBoolean(PREFIX + "read.only");
   }

@@ -6,16 +6,17 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the web console connects to Kafka. Its users never act with the broker's own credentials.
+ * How the web console connects to Kafka. Console users never act with the broker's own credentials.
  *
  * @param listenerName the local broker's listener to connect to; null for a remote cluster
  * @param bootstrapServers the brokers of a remote cluster; empty for the local broker
- * @param users the security config of users' connections. If they log in, only its TLS part applies
+ * @param users the security config of users' connections. If users log in, only its TLS part
+ *     applies
  * @param loginMechanisms the SASL mechanisms that users log in with; empty if there is no login
- * @param background the security config for work that no user requested, such as collecting
- *     history; null if the cluster requires credentials and none are configured
- * @param restrictsAccess whether the cluster may deny a user anything: it has authentication or an
- *     authorizer, or it is remote, so that this is not known
+ * @param background the security config for background work, such as sampling metrics; null if the
+ *     cluster requires credentials and none are configured
+ * @param restrictsAccess whether the cluster may deny requests. True if it has authentication or an
+ *     authorizer, and always true for a remote cluster
  */
 public record ConsoleKafkaConnectionConfig(
     @Nullable String listenerName,
@@ -74,8 +75,9 @@ public record ConsoleKafkaConnectionConfig(
   }
 
   /**
-   * Creates the Kafka access from the command config file. Console users act with that file's
-   * credentials only if the operator has explicitly allowed it.
+   * Builds the console's Kafka connection config from the client properties file in {@code
+   * castellan.console.command.config}. Console users act with that file's credentials only if the
+   * operator has explicitly allowed it.
    */
   private static ConsoleKafkaConnectionConfig fromCommandConfig(
       Settings settings,

@@ -5,11 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How the web console samples the cluster and stores its history.
+ * The config of the web console's metric history.
  *
- * @param directory where the files are; null to keep history in memory only
- * @param isLogDirectory whether that is a log directory, which only the broker may create
- * @param maxBytes the limit of all history files together
+ * @param directory the directory of the history files; null to keep the history in memory only
+ * @param isLogDirectory whether that directory is a Kafka log directory, which only the broker may
+ *     create
+ * @param maxBytes the maximum total size of the history files
  */
 public record ConsoleMetricHistoryConfig(
     boolean enabled,
@@ -19,16 +20,17 @@ public record ConsoleMetricHistoryConfig(
     boolean isLogDirectory,
     long maxBytes) {
 
-  /** The prefix of the history keys. */
+  /** The prefix of the config keys for the web console's metric history. */
   public static final String PREFIX = ConsoleConfig.PREFIX + "history.";
 
   private static final String DIR = PREFIX + "dir";
 
   /**
-   * Reads the config.
+   * Reads the config of the console's metric history.
    *
    * @param logDirs the log directories of the broker in this process, if there is one
-   * @throws ConfigException if the directory would break a broker's scan of its log directories
+   * @throws ConfigException if the history directory is inside a log directory, where it would
+   *     break the broker's scan for partitions
    */
   static ConsoleMetricHistoryConfig of(Settings settings, List<Path> logDirs) {
     List<Path> normalizedLogDirs =

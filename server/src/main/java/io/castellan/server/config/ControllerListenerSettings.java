@@ -70,7 +70,8 @@ public record ControllerListenerSettings(
   }
 
   /**
-   * Returns these listeners as if they were a broker's, with the first as inter-broker listener.
+   * Converts the controller listeners to a broker listener config, in which the first controller
+   * listener is the inter-broker listener.
    */
   public ListenerSettings asListenerSettings() {
     return new ListenerSettings(bound, advertised, Map.of(), security, names.get(0), names.get(0));
@@ -135,8 +136,8 @@ public record ControllerListenerSettings(
     if (isBound) {
       return ListenerSecurity.of(Settings.of(settings.table(), entries), name, protocol);
     }
-    // This node does not bind the listener and is only its client, so it needs no key store and
-    // only the controller SASL mechanism.
+    // This node only connects to the controller listener and does not bind it. It therefore needs
+    // no key store, and no SASL mechanism other than sasl.mechanism.controller.protocol.
     entries.put(prefix + "sasl.enabled.mechanisms", mechanism);
     Settings client = Settings.of(settings.table(), entries);
     ListenerSecurity withoutTls =

@@ -20,7 +20,7 @@ public record FourLetterWhitelist(TextRelease texts, boolean all, Set<String> wo
    */
   private static final Set<String> NOT_IN_3_4 = Set.of("wchp", "wchc");
 
-  /** Returns whether this command is allowed. */
+  /** Returns whether the given four-letter word command is allowed. */
   public boolean allows(String word) {
     return all != words.contains(word);
   }

@@ -35,10 +35,10 @@ public final class GroupConfig {
   }
 
   /**
-   * Returns the value of a group config key that the group does not override. This is the matching
-   * broker key's value if the operator set one, and otherwise the group key's default. The broker
-   * key's default is never used: broker defaults follow Apache Kafka 3.9, but group defaults must
-   * follow 4.x.
+   * Returns the value of a group config key for a group that does not override it. If the operator
+   * has set the matching broker key, that value applies. Otherwise the group key's own default
+   * applies, which follows Apache Kafka 4.x. The broker key's default is not used, because it
+   * follows Kafka 3.9.
    */
   private static @Nullable String inherited(ConfigKey key, Settings broker) {
     return key.inherits().stream().anyMatch(broker::isSet)

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * The format of the users whose SCRAM credentials the broker stores at startup: {@code
- * name=password} pairs, URL-encoded and separated by commas.
+ * Parses and formats the list of SCRAM users that the broker creates at startup. The list consists
+ * of URL-encoded {@code name=password} pairs, separated by commas.
  */
 public final class InitialScramUsers {
   /** The broker config key that lists the SCRAM users to create at startup. */

@@ -59,7 +59,8 @@ public record JwtValidationSettings(
     OAuthBearerConfigView keys = new OAuthBearerConfigView(listener);
     rejectCustomClasses(keys);
     if (keys.text(HANDLER).equals(UNSECURED_HANDLER)) {
-      // A listener may opt out of a broker-wide JWKS URL, but only explicitly.
+      // A listener may accept unsigned tokens despite a broker-wide JWKS URL, but only if it sets
+      // the unsecured callback handler with its own listener prefix.
       boolean optsOut = keys.isSetForListener(HANDLER) && !keys.isSetForListener(JWKS_URL);
       if (optsOut) {
         return null;

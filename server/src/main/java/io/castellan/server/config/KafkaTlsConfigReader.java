@@ -109,7 +109,10 @@ final class KafkaTlsConfigReader {
         keys.secret("ssl.truststore.certificates"));
   }
 
-  /** Returns the store type. The default, JKS, also opens PKCS #12 files. */
+  /**
+   * Returns the configured type of a key store or trust store. The default, JKS, also opens PKCS
+   * #12 files.
+   */
   private static String type(ListenerConfigView keys, String store) {
     return keys.textOrEmpty(store + ".type");
   }

@@ -316,8 +316,8 @@ final class LenientPropertiesParser {
   }
 
   /**
-   * Returns the number of physical lines that a multi-line property spans from its start to the
-   * given position in its joined text.
+   * Returns how many lines of the file a multi-line property has used up to the given character
+   * position.
    */
   private int linesUpTo(int at) {
     int count = 1;

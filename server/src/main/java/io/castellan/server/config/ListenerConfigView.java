@@ -44,8 +44,8 @@ public record ListenerConfigView(Settings settings, String listener) {
 
   /**
    * Returns whether a key is a {@code sasl.jaas.config} without a mechanism prefix. As in Apache
-   * Kafka, such a key is ignored. Otherwise one that was copied from a client config would replace
-   * the users in the JAAS file.
+   * Kafka, such a key is ignored. This prevents a line copied from a client config from replacing
+   * the users in the broker's JAAS file.
    */
   static boolean isJaasWithoutMechanism(String name) {
     return name.equals(JAAS) || LISTENER_JAAS_KEY.matcher(name).matches();

@@ -39,7 +39,9 @@ public record ListenerSecurity(
       int failureDelayMs,
       int maxTokenBytes,
       @Nullable JwtValidationSettings jwtValidation) {
-    /** Creates a config without signed OAUTHBEARER tokens. */
+    /**
+     * Creates a listener's SASL config with no settings for validating signed OAUTHBEARER tokens.
+     */
     public Sasl(
         List<String> mechanisms,
         String ofBrokers,

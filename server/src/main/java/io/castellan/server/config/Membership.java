@@ -65,8 +65,8 @@ public record Membership(
   }
 
   /**
-   * Parses a config that another server has sent. Its servers may have one port for quorum and
-   * election traffic, as the controllers of a KRaft-style config do.
+   * Parses an ensemble config received from another ZooKeeper server. A server line may use the
+   * same port for quorum and election traffic, as it does on KRaft-style controllers.
    *
    * @throws ConfigException with a one-line message that names the key
    */

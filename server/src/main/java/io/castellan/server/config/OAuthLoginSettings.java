@@ -21,7 +21,10 @@ public record OAuthLoginSettings(
   /** The config key of {@link #tokenUrl}. */
   public static final String TOKEN_URL = "sasl.oauthbearer.token.endpoint.url";
 
-  /** The keys that select the token endpoint login, for use in error messages. */
+  /**
+   * The config that is required to fetch OAuth tokens from a token endpoint, as text for error
+   * messages.
+   */
   public static final String REQUIRED_KEYS =
       "sasl.login.callback.handler.class="
           + APACHE_PACKAGE

@@ -74,16 +74,16 @@ public record TlsSettings(
    */
   public record Names(boolean ofServers, boolean ofClients, boolean lookedUp, NameRules rules) {
     /**
-     * Creates a hostname verification config with default matching rules. These are the JDK's rules
-     * without reverse DNS lookups, and ZooKeeper's rules with them, because the JDK cannot do such
-     * lookups.
+     * Creates a hostname verification config with the default rules. If reverse DNS lookups are
+     * disabled, the JDK's rules apply. Otherwise ZooKeeper's rules apply, because the JDK cannot do
+     * such lookups.
      */
     public Names(boolean ofServers, boolean ofClients, boolean lookedUp) {
       this(ofServers, ofClients, lookedUp, lookedUp ? NameRules.ZOOKEEPER_LENIENT : NameRules.JDK);
     }
   }
 
-  /** How a certificate is matched against a host. */
+  /** The rules for TLS hostname verification. */
   public enum NameRules {
     /**
      * The JDK's hostname verification for HTTPS. Apache Kafka uses it, and so does Apache ZooKeeper

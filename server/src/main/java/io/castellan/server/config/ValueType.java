@@ -21,7 +21,7 @@ public enum ValueType {
   DOUBLE(6),
   /** A comma-separated list of trimmed strings. An empty value is the empty list. */
   LIST(7),
-  /** A class name. */
+  /** A config value that is a Java class name. */
   CLASS(8),
   /** A secret string, which is never shown. */
   PASSWORD(9);

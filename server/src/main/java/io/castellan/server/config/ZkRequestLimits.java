@@ -45,7 +45,8 @@ public record ZkRequestLimits(
       of(JuteLimits.DEFAULT_MAX_BUFFER_BYTES, name -> null);
 
   /**
-   * Reads the limits. Defaults that depend on the size of znodes grow with {@code jute.maxbuffer}.
+   * Reads the ZooKeeper request limits from system properties. Some defaults grow with {@code
+   * jute.maxbuffer}, the maximum znode size.
    *
    * @param properties returns a system property, or null if it is not set
    * @throws ConfigException if a value is not a positive integer

@@ -22,9 +22,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Assembles the sections of the web console at the first request, so that an unused console costs
- * no startup time and little memory. Only metrics sampling and alert monitoring start immediately.
- * Thread-safe.
+ * The web console application. Its pages and API routes are created on the first HTTP request, so
+ * an unused console costs no startup time and little memory. Only metrics sampling and alert
+ * monitoring start immediately. Thread-safe.
  */
 final class ConsoleApplication implements AutoCloseable {
   private final ConsoleConnectionContext cluster;
@@ -40,11 +40,15 @@ final class ConsoleApplication implements AutoCloseable {
         cluster.config().alerts().webhook() == null
             ? null
             : resources.add(AlertMonitor.start(cluster, history));
-    // The history closes before the alert monitor, which runs on the history's thread.
+    // Resources close in reverse order. The metric history must close before the alert monitor,
+    // because the monitor runs on the history's sampling thread.
     resources.add(history);
   }
 
-  /** Returns the dispatcher for the listener on the given port, creating it on first use. */
+  /**
+   * Returns the HTTP request dispatcher of the console listener on the given port, creating it on
+   * first use.
+   */
   synchronized ConsoleRequestDispatcher dispatcher(int port) {
     if (dispatcher == null) {
       dispatcher = new ConsoleRequestDispatcher(cluster.config(), port, routes(), authenticator());

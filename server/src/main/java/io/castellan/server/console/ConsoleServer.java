@@ -42,7 +42,10 @@ public final class ConsoleServer implements AutoCloseable {
    */
   private static final int MAX_CONNECTIONS = 512;
 
-  /** Enough for a znode or a record of 1 MiB, which URL encoding can triple. */
+  /**
+   * The maximum size of an HTTP request body. It fits a znode or record of 1 MiB even if URL
+   * encoding triples its size.
+   */
   private static final int MAX_BODY_BYTES = 4 << 20;
 
   private final ConsoleConfig config;

@@ -30,7 +30,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Installs from a loopback HTTP server, which acts as the mirror and, in some tests, the proxy. */
+/**
+ * Tests the download of the Apache client tool jars. A loopback HTTP server acts as the Maven
+ * mirror and, in some tests, as the proxy.
+ */
 class ClientToolJarInstallerTest {
   private static final String JAR_PATH = "org/example/tool/1.0/tool-1.0.jar";
   private static final String CONTENT = "content of the jar";
@@ -165,7 +168,7 @@ class ClientToolJarInstallerTest {
   }
 
   @Test
-  void sendsTheMirrorsCredentials() throws Exception {
+  void authenticatesToMavenMirrorWithCredentialsFromSettingsXml() throws Exception {
     requiresPassword = true;
     assertFails(1, "401");
 
@@ -178,7 +181,7 @@ class ClientToolJarInstallerTest {
   }
 
   @Test
-  void proxyInSettingsTakesPrecedenceOverEnvironment() throws Exception {
+  void proxyInMavenSettingsOverridesProxyEnvironmentVariable() throws Exception {
     environment.put("http_proxy", unreachableUrl);
     writeSettings(
         unreachableUrl,
@@ -217,7 +220,7 @@ class ClientToolJarInstallerTest {
   }
 
   @Test
-  void malformedSettingsAreRejectedWithoutQuotingThem() throws Exception {
+  void errorForMalformedMavenSettingsXmlOmitsPassword() throws Exception {
     writeSettings(serverUrl, "<servers><server><password>" + PASSWORD + "</pasword>");
 
     assertFails(2, "settings.xml", "malformed XML at line 1");
@@ -233,7 +236,7 @@ class ClientToolJarInstallerTest {
   }
 
   @Test
-  void lockFileWithInvalidLineIsRejected() {
+  void dependencyLockFileWithInvalidLineIsRejected() {
     ClientToolsException e =
         assertThrows(ClientToolsException.class, () -> lockFile("# comment", "jar abc 1 a:b:c"));
 

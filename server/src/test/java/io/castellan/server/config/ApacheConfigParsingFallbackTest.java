@@ -27,7 +27,7 @@ class ApacheConfigParsingFallbackTest {
   @TempDir Path dir;
 
   @Test
-  void usesExistingLogDirectoriesWhoseNamesIncludeTrailingCommentFromConfig() throws IOException {
+  void trailingCommentStaysInLogDirsPathIfThatDirectoryHoldsData() throws IOException {
     String text = CONNECT + "log.dirs=@/data   # big disk, @/keep\n";
     assertEquals(List.of(dir.resolve("data")), broker(text).logs().dirs());
 
@@ -41,7 +41,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void inlineCommentAfterLogDirsIsNotTreatedAsPartOfNewDirectoryName() throws IOException {
+  void stripsInlineCommentFromLogDirsValue() throws IOException {
     brokerData("a", 1, "c");
 
     assertEquals(
@@ -50,7 +50,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void ignoresLogDirsLineWithShellExportWhenLogDirAlreadyHoldsBrokerData() throws IOException {
+  void ignoresExportPrefixedLogDirsIfFallbackDirectoryHoldsData() throws IOException {
     brokerData("fallback", 1, "c");
 
     for (String hidden : List.of("\ufefflog.dirs=", "export log.dirs=", "log.dirs＝")) {
@@ -62,7 +62,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void prefersLogDirsLineWithShellExportWhenLogDirBelongsToAnotherBroker() throws IOException {
+  void usesExportPrefixedLogDirsIfFallbackDirectoryBelongsToAnotherBroker() throws IOException {
     brokerData("fallback", 1, "c");
     String hidden = "export log.dirs=@/data\nlog.dir=@/fallback\n";
     List<Path> intended = List.of(dir.resolve("data"));
@@ -74,7 +74,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void usesGeneratedIdFromMetaPropertiesIfBrokerIdLineStartsWithByteOrderMark() throws IOException {
+  void metaPropertiesIdOverridesBrokerIdPrecededByByteOrderMark() throws IOException {
     String text = "\ufeffbroker.id=7\nlog.dirs=@/data\n" + CONNECT;
     assertEquals(7, broker(text).identity().brokerId());
     brokerData("data", 7, "c");
@@ -98,7 +98,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void stripsInlineCommentFromChrootButKeepsUnstrippedChrootAsFallback() throws IOException {
+  void parsesChrootBothWithAndWithoutTrailingComment() throws IOException {
     BrokerConfig config = broker("zookeeper.connect=a:2181/kafka  # our zk\n");
 
     assertEquals("/kafka", config.zooKeeper().chroot());
@@ -123,7 +123,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void usesExistingDataDirWhoseNonAsciiCharactersBecameQuestionMarks() throws IOException {
+  void findsDataDirCreatedWithQuestionMarksForNonAsciiCharacters() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk #数据\n";
     Path created = Files.createDirectories(dir.resolve("zk #??????/version-2"));
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
@@ -135,7 +135,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void usesExistingDataDirWhoseNameIncludesTrailingCommentFromZooCfg() throws IOException {
+  void trailingCommentStaysInDataDirPathIfThatDirectoryExists() throws IOException {
     String text = "clientPort=1\ndataDir=@/zk # data\n";
     assertEquals(dir.resolve("zk"), zoo(text).disk().dataDir());
 
@@ -158,7 +158,7 @@ class ApacheConfigParsingFallbackTest {
   }
 
   @Test
-  void ignoresDataLogDirLineWithByteOrderMarkIfDataDirAlreadyHoldsTxnLogs() throws IOException {
+  void ignoresDataLogDirAfterByteOrderMarkIfDataDirHoldsLogs() throws IOException {
     String text = "\ufeffdataLogDir=@/log\nclientPort=1\ndataDir=@/zk\n";
     Path data = Files.createDirectories(dir.resolve("zk/version-2"));
     Files.createFile(data.resolve("snapshot.0"));

@@ -89,7 +89,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void brokerPropertyChangesParsedConfigOnlyIfDeclaredAsSupported() {
+  void onlySupportedBrokerPropertiesAffectParsedConfig() {
     Map<String, String> base = new TreeMap<>(MINIMAL);
     base.put("zookeeper.connection.timeout.ms", "5");
     // The other password.encoder keys apply only if a secret is set.
@@ -137,7 +137,10 @@ class BrokerConfigTest {
     }
   }
 
-  /** Returns whether a key changes, or invalidates, the config of a listener with signed tokens. */
+  /**
+   * Returns whether setting the given config key changes the parsed OAUTHBEARER config or causes a
+   * validation error.
+   */
   private static boolean changesOAuthBearerConfig(ConfigKey key) {
     String apache = "org.apache.kafka.common.security.oauthbearer.";
     Map<String, String> entries = new TreeMap<>(MINIMAL);
@@ -145,7 +148,8 @@ class BrokerConfigTest {
     entries.put("sasl.oauthbearer.token.endpoint.url", "file:/token");
     entries.put("sasl.login.callback.handler.class", apache + "OAuthBearerLoginCallbackHandler");
     List<Object> before = oauthBearerConfig(entries);
-    // The allow.unverified keys matter when they are set explicitly, even to their default.
+    // Explicitly setting an allow.unverified key has an effect even if the value is the default,
+    // false.
     entries.putAll(
         key.name().contains(".allow.unverified.")
             ? Map.of(key.name(), "false")
@@ -429,7 +433,7 @@ class BrokerConfigTest {
   }
 
   @Test
-  void rejectsGroupDefaultsOutsideTheirBounds() {
+  void rejectsGroupConfigsOutsideConfiguredMinAndMax() {
     assertRejected(
         "group.consumer.session.timeout.ms: 44999 is out of range. It must be >="
             + " group.consumer.min.session",

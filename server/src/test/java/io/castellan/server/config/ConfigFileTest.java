@@ -308,7 +308,7 @@ class ConfigFileTest {
   }
 
   @Test
-  void ignoresZeroFilledDynamicNextFileWithWarning() throws IOException {
+  void ignoresZeroFilledZooCfgDynamicNextFileWithWarning() throws IOException {
     Path dynamic = Files.writeString(dir.resolve("zoo.cfg.dynamic.5"), "server.1=a:1:2;2181\n");
     Path next = Files.write(dir.resolve("zoo.cfg.dynamic.next"), new byte[40]);
 

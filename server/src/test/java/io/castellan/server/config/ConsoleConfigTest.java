@@ -88,7 +88,7 @@ class ConsoleConfigTest {
   }
 
   @Test
-  void consoleNeverPresentsTheBrokersCertificate() {
+  void consoleDoesNotUseBrokerCertificateAsClientCertificate() {
     broker.put(LISTENER, "127.0.0.1:8048");
     broker.put("listeners", "SSL://localhost:9093");
     broker.put("security.inter.broker.protocol", "SSL");
@@ -105,8 +105,8 @@ class ConsoleConfigTest {
   }
 
   @Test
-  void anonymousUsersGetCommandConfigCredentialsOnlyIfAnonymousAccessIsAllowed(
-      @TempDir Path directory) throws IOException {
+  void anonymousUseOfConsoleClientCertificateMustBeExplicitlyAllowed(@TempDir Path directory)
+      throws IOException {
     Path file = directory.resolve("client.properties");
     Map<String, String> entries =
         new HashMap<>(

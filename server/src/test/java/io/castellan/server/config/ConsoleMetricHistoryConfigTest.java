@@ -15,14 +15,14 @@ class ConsoleMetricHistoryConfigTest {
   private static final List<Path> LOG_DIRS = List.of(Path.of("/data/a"), Path.of("/data/b"));
 
   @Test
-  void historyIsStoredInFirstLogDirByDefaultAndInMemoryWithoutLogDirs() {
+  void metricHistoryIsStoredInFirstLogDirByDefault() {
     assertEquals(Path.of("/data/a"), config(Map.of(), LOG_DIRS).directory());
     assertNull(config(Map.of(), List.of()).directory());
     assertNull(config(Map.of("castellan.console.history.dir", ""), LOG_DIRS).directory());
   }
 
   @Test
-  void subdirectoryOfLogDirectoryIsRejected() {
+  void rejectsMetricHistoryDirectoryInsideKafkaLogDir() {
     ConfigException e =
         assertThrows(
             ConfigException.class,

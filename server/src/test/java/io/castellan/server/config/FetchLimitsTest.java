@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class FetchLimitsTest {
   @Test
-  void backfillPercentSystemPropertyDefaultsTo25AndRejectsZero() {
+  void catchUpFetchPercentageDefaultsTo25AndRejectsZero() {
     assertEquals(25, FetchLimits.backfillPercent(null));
     assertEquals(100, FetchLimits.backfillPercent("100"));
     assertEquals(

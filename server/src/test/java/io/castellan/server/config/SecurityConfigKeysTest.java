@@ -132,7 +132,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void jwksUrlRequiresSignedTokensWithEveryPrefixAndHandlerName() {
+  void settingJwksUrlEnablesTokenSignatureValidation() {
     for (String prefix :
         List.of("", "listener.name.sasl_ssl.", "listener.name.sasl_ssl.oauthbearer.")) {
       String url = prefix + JWKS_URL + "=file:/jwks.json";
@@ -149,7 +149,7 @@ class SecurityConfigKeysTest {
   }
 
   @Test
-  void listenerMayOptOutOfBrokerWideJwksUrlButNotOfItsOwn() {
+  void unsecuredOAuthValidatorIsRejectedOnlyIfListenerSetsJwksUrl() {
     String url = JWKS_URL + "=file:/jwks.json";
     String unsecured =
         OAUTH_HANDLER + "internals.unsecured.OAuthBearerUnsecuredValidatorCallbackHandler";

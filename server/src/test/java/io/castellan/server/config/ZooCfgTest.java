@@ -92,7 +92,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void zooCfgPropertyChangesParsedConfigOnlyIfDeclaredAsSupported() {
+  void onlySupportedZooCfgPropertiesAffectParsedConfig() {
     ZooCfg before = with(PREREQUISITES);
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.zoo().keys()) {
@@ -126,7 +126,7 @@ class ZooCfgTest {
   }
 
   @Test
-  void noQuorumPropertyInZooCfgIsSilentlyIgnored(@TempDir Path dir) throws Exception {
+  void everyQuorumPropertyInZooCfgTakesEffectOrIsRejected(@TempDir Path dir) throws Exception {
     Files.writeString(dir.resolve("myid"), "2\n");
     Map<String, String> member =
         Map.of(

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests what the console's listener serves in each of its modes. */
+/**
+ * Tests the HTTP endpoints that the web console serves under different configs, such as read-only
+ * and standalone.
+ */
 @SuppressWarnings("try") // Some tests declare a server only to keep it running.
 @Timeout(120)
 class ConsoleListenerTest {
@@ -49,7 +52,7 @@ class ConsoleListenerTest {
   }
 
   @Test
-  void readOnlyConsoleOffersAndAcceptsNoChange() throws Exception {
+  void readOnlyConsoleRejectsChangesAndHidesTheirForms() throws Exception {
     try (WebConsoleTestNode node =
         WebConsoleTestNode.open(directory, Map.of("castellan.console.read.only", "true"))) {
       node.client().api("POST", "/topics", Map.of("name", "a")).expect(403).expectText("read-only");

@@ -116,7 +116,8 @@ class ConsoleSecurityTest {
           .get();
     }
     ConsoleHttpClient carol = node.client().withBasicAuth("carol", "c:1");
-    // The broker loads the new credential shortly after it has acknowledged it.
+    // Retry the login, because the broker loads a new SCRAM credential only shortly after
+    // acknowledging the update.
     ConsoleHttpClient.await(() -> carol.get("/api/v1/topics").status() != 401);
     assertEquals(0, carol.api("/topics").at("/topics/total").asInt());
   }
@@ -149,7 +150,7 @@ class ConsoleSecurityTest {
   }
 
   @Test
-  void changeIsRefusedWithoutCsrfTokenOrFromAnotherOrigin() {
+  void rejectsPostWithoutCsrfTokenOrFromAnotherOrigin() {
     ConsoleHttpClient admin = node.client().logIn("admin", "admin-secret");
     String form = "application/x-www-form-urlencoded";
 
@@ -166,7 +167,7 @@ class ConsoleSecurityTest {
   }
 
   @Test
-  void anotherSiteMayLinkToAPageButNotLoadItInTheBackground() {
+  void allowsCrossSiteLinksButRejectsCrossSiteImageRequests() {
     ConsoleHttpClient browser = node.client().withHeader("Sec-Fetch-Site", "cross-site");
 
     browser.withHeader("Sec-Fetch-Dest", "document").get("/login").expect(200);

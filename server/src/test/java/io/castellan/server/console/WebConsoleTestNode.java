@@ -83,12 +83,12 @@ public final class WebConsoleTestNode implements AutoCloseable {
     return new WebConsoleTestNode(directory, true, brokerOverrides);
   }
 
-  /** Returns a new client without cookies or credentials. */
+  /** Returns a new HTTP client for the web console, without cookies or credentials. */
   public ConsoleHttpClient client() {
     return new ConsoleHttpClient(consolePort);
   }
 
-  /** Returns a new API client of a secured node that authenticates as one of its users. */
+  /** Returns a new HTTP client for the web console that authenticates as the given test user. */
   public ConsoleHttpClient clientOf(String user) {
     return client().withBasicAuth(user, user + "-secret");
   }

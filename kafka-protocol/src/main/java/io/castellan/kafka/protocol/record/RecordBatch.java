@@ -140,7 +140,7 @@ public final class RecordBatch {
     return buffer().getInt(start + CRC_OFFSET);
   }
 
-  /** Returns the raw attribute bits. */
+  /** Returns the raw {@code attributes} field of the record batch header. */
   public short attributes() {
     return buffer().getShort(start + ATTRIBUTES_OFFSET);
   }

@@ -85,7 +85,7 @@ class ChunkedRecordsResponseWriterTest {
   }
 
   @Test
-  void closedConnectionReleasesStreamedResponseOnlyAfterItsPendingChunkArrives() {
+  void closingConnectionDoesNotFreeResponseWhileChunkIsBeingRead() {
     ManualRecordsStream active = new ManualRecordsStream(5);
     ManualRecordsStream waiting = new ManualRecordsStream(5);
     channel.writeOneOutbound(active);

@@ -65,7 +65,7 @@ class MessageDecodeLimitsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void unknownTaggedFieldsCountTowardEntryLimit(boolean compiled) {
+  void rejectsMessageWithTooManyUnknownTaggedFields(boolean compiled) {
     byte[] threeEmptyTags = {1, 3, 0, 0, 1, 0, 2, 0};
     Codec<DescribeProducers.Request> codec = codec(compiled);
     assertEquals(List.of(), codec.read(Unpooled.wrappedBuffer(threeEmptyTags)).topics());

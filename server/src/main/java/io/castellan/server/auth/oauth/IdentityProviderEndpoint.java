@@ -57,15 +57,15 @@ final class IdentityProviderEndpoint {
     }
   }
 
-  /** A request that may be repeated. */
+  /** A request to the OAuth identity provider that can be retried after a failure. */
   interface Attempt<T> {
     T run() throws IOException;
   }
 
   /**
-   * Creates an endpoint.
+   * Creates a client for one URL of an OAuth identity provider.
    *
-   * @param jaas the section whose {@code ssl.*} options configure https, as in Apache Kafka
+   * @param jaas the JAAS section whose {@code ssl.*} options configure https, as in Apache Kafka
    * @throws ConfigException if those options are invalid
    */
   IdentityProviderEndpoint(
@@ -221,7 +221,7 @@ final class IdentityProviderEndpoint {
     return new PermanentFailure("the content exceeds " + MAX_RESPONSE_BYTES + " bytes");
   }
 
-  /** Aborts the request in flight and fails later ones. */
+  /** Aborts the in-flight request to the identity provider, and makes all later requests fail. */
   void close() {
     closed = true;
     inFlight.cancel(true);

@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Obtains tokens with the client credentials grant (RFC 6749, section 4.4) or from a file.
+ * Obtains OAuth tokens with the client credentials grant (RFC 6749, section 4.4) or from a file.
  *
- * <p>There is no refresh thread. Connections are reopened before their token expires. The first
- * connection that is opened after a refresh is due requests a new token.
+ * <p>No background thread refreshes the token. Instead, opening a connection fetches a new token if
+ * a refresh is due. Connections are reopened before their token expires.
  */
 final class IdentityProviderTokenSource implements AccessToken.Source {
   private static final Logger log = LoggerFactory.getLogger(IdentityProviderTokenSource.class);
@@ -41,14 +41,15 @@ final class IdentityProviderTokenSource implements AccessToken.Source {
   private String lastError = "the token has expired";
 
   /**
-   * Creates the source without contacting the provider.
+   * Creates an OAuth token source without contacting the identity provider yet.
    *
    * @throws ConfigException if the client id or secret is missing
    */
   IdentityProviderTokenSource(OAuthLoginSettings settings, JaasSection jaas, InstantSource clock) {
     this.settings = settings;
     this.clock = clock;
-    // A redirect could send the client secret to another host.
+    // Never follow HTTP redirects, because a redirect could send the OAuth client secret to another
+    // host.
     this.endpoint =
         new IdentityProviderEndpoint(
             settings.tokenUrl(), jaas, settings.timeoutMs(), HttpClient.Redirect.NEVER);
@@ -93,8 +94,8 @@ final class IdentityProviderTokenSource implements AccessToken.Source {
 
   private void refresh() {
     try {
-      // Retry here only for the first token. After a failed refresh, a later connection attempt
-      // tries again.
+      // Retry immediately only when fetching the first OAuth token. If a later refresh fails, a
+      // subsequent connection attempt retries it.
       AccessToken next =
           token == null
               ? IdentityProviderEndpoint.withRetries(settings.backoff(), this::request)

@@ -9,7 +9,8 @@ final class JaasOptions {
   private JaasOptions() {}
 
   /**
-   * Returns the options of all modules. If several set an option, the first one's value is used.
+   * Returns the merged options of all login modules in a JAAS section. If several modules set an
+   * option, the first module's value is used.
    */
   static Map<String, String> of(JaasSection section) {
     Map<String, String> options = new TreeMap<>();

@@ -101,7 +101,8 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
         tokenSent = true;
         return OAuthBearerInitialClientMessage.encode(token.value(), extensions);
       }
-      // Any other challenge is an error. The broker fails the exchange once it is acknowledged.
+      // An empty challenge means success. A non-empty challenge is an error message, which the
+      // client must acknowledge before the broker fails the authentication.
       complete = challenge.length == 0;
       return complete
           ? new byte[0]

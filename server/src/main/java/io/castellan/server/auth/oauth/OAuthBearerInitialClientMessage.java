@@ -13,13 +13,19 @@ import org.jspecify.annotations.Nullable;
  * @param authorizationId the identity that the client requests, or empty for the token's own
  */
 record OAuthBearerInitialClientMessage(String authorizationId, String token) {
-  /** Separates the fields. On its own, it acknowledges the server's error challenge. */
+  /**
+   * The byte that separates the fields of an OAUTHBEARER message. A message with only this byte
+   * acknowledges the server's error challenge.
+   */
   static final String SEPARATOR = "\u0001";
 
   private static final Pattern GS2_HEADER = Pattern.compile("n,(?:a=([^,]*))?,");
   private static final Pattern TOKEN = Pattern.compile("auth=(?i:bearer) ++(.+)");
 
-  /** Returns null if the message is malformed. SASL extensions (KIP-342) are ignored. */
+  /**
+   * Parses the client's first OAUTHBEARER message, or returns null if it is malformed. SASL
+   * extensions (KIP-342) are ignored.
+   */
   static @Nullable OAuthBearerInitialClientMessage parse(byte[] message) {
     String[] fields = new String(message, StandardCharsets.UTF_8).split(SEPARATOR, -1);
     Matcher header = GS2_HEADER.matcher(fields[0]);
@@ -37,14 +43,17 @@ record OAuthBearerInitialClientMessage(String authorizationId, String token) {
     return null;
   }
 
-  /** Encodes a message that requests the token's own identity. */
+  /**
+   * Encodes the client's first OAUTHBEARER message. It has no authorization id, so the client
+   * authenticates as the token's principal.
+   */
   static byte[] encode(String token, Map<String, String> extensions) {
     StringBuilder message = new StringBuilder("n,," + SEPARATOR + "auth=Bearer " + token);
     extensions.forEach((name, value) -> message.append(SEPARATOR + name + "=" + value));
     return (message + SEPARATOR + SEPARATOR).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Returns a description without the token. */
+  /** Returns a string for logging. It omits the OAuth bearer token, which is a secret. */
   @Override
   public String toString() {
     return "OAuthBearerInitialClientMessage[" + authorizationId + "]";

@@ -147,7 +147,7 @@ final class RefreshingJwks {
     long periodMs =
         endpoint.isFile() ? Math.min(FILE_REFRESH_MS, settings.refreshMs()) : settings.refreshMs();
     long delayMs = failures == 0 ? periodMs : settings.backoff().delayMs(failures);
-    // The cap prevents an overflow of the deadline.
+    // Cap the delay, so that the next refresh time cannot overflow.
     nextRefresh = lane.schedule(Math.min(delayMs, Integer.MAX_VALUE), this::refresh);
   }
 
@@ -174,7 +174,7 @@ final class RefreshingJwks {
     return keys.stream().map(key -> String.valueOf(key.getKeyId())).sorted().toList();
   }
 
-  /** Stops refreshing the keys. */
+  /** Stops the background refresh of the identity provider's signing keys. */
   void close() {
     synchronized (this) {
       closed = true;

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Validates the signature and claims of a JWT by the same rules as Apache Kafka's broker. */
 final class SignedTokenValidator implements TokenValidator {
-  /** Bounds the work that an unauthenticated client causes on an event loop. */
+  /**
+   * The maximum length of a JWT. It limits the event loop time that an unauthenticated client can
+   * consume.
+   */
   private static final int MAX_TOKEN_CHARS = 128 * 1024;
 
   /**

@@ -54,7 +54,7 @@ record UnverifiedJwt(
     }
   }
 
-  /** Reads the rest of an array and returns its strings. */
+  /** Reads the rest of a JSON array and returns its string elements. */
   private static List<String> parseStrings(JsonParser parser) throws IOException {
     List<String> strings = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
@@ -71,7 +71,7 @@ record UnverifiedJwt(
     return String.join(" ", header.getOrDefault(name, List.of()));
   }
 
-  /** Returns a claim, or an empty string if it is absent. */
+  /** Returns the value of a JWT claim, or an empty string if the claim is absent. */
   String claimText(String name) {
     return String.join(" ", claims.getOrDefault(name, List.of()));
   }

@@ -8,7 +8,10 @@ public enum ConfigSource {
   CLIENT_METRICS(7),
   /** The value comes from the group's config znode. */
   GROUP(8),
-  /** A logger level, which lasts until the next restart (KIP-412). */
+  /**
+   * The value is a logger level that was set at run time and lasts until the next restart
+   * (KIP-412).
+   */
   BROKER_LOGGER(6),
   /** The value comes from the config znode of one broker (KIP-226). */
   DYNAMIC_BROKER(2),

@@ -218,7 +218,8 @@ final class BrokerEnvVarTranslator {
 
   private void addInitialControllers(String variable, @Nullable String controllers) {
     if (controllers != null) {
-      // Each entry ends in a directory id, which a static quorum does not use.
+      // Strip the directory id from each voter entry, because controller.quorum.voters does not
+      // take directory ids.
       config.derive(
           "controller.quorum.voters",
           controllers.replaceAll(":[\\w-]{22}(?=\\s*(,|$))", ""),
@@ -331,10 +332,11 @@ final class BrokerEnvVarTranslator {
   }
 
   /**
-   * Chooses the replication of the internal topics. Bitnami and wurstmeister default to one
-   * replica, apache/kafka and cp-kafka to three.
+   * Sets the default replication factor of the internal topics. The Bitnami and wurstmeister images
+   * default to one replica, and the apache/kafka and cp-kafka images to three.
    *
-   * @param localServers the size of the ensemble that runs in the brokers' processes, or 0
+   * @param localServers the number of ZooKeeper servers if they run inside the broker processes,
+   *     otherwise 0
    */
   void addReplicationDefaults(int localServers) {
     String offsets = "offsets.topic.replication.factor";

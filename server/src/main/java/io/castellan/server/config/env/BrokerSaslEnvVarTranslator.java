@@ -149,7 +149,10 @@ final class BrokerSaslEnvVarTranslator {
     return config.get(config.has(key) ? key : "security.inter.broker.protocol");
   }
 
-  /** Without a user of their own, brokers log in as the first client user. */
+  /**
+   * Returns the SASL credentials for inter-broker connections. If no inter-broker user is
+   * configured, the first client user is used.
+   */
   private @Nullable SaslUserPassword interBrokerLogin(Map<String, String> clients) {
     SaslUserPassword login =
         SaslUserPassword.read(

@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates the variables with which the images find a broker's key stores and their passwords.
+ * Translates the environment variables that Kafka container images use for a broker's TLS key
+ * stores and their passwords.
  */
 final class BrokerTlsEnvVarTranslator {
   private static final String SECRETS_DIR = "/etc/kafka/secrets";
@@ -134,8 +135,8 @@ final class BrokerTlsEnvVarTranslator {
     if (!config.has("ssl.truststore.location") && !config.has("ssl.truststore.certificates")) {
       String name = "KAFKA_TLS_TRUSTSTORE_FILE";
       String file = pem ? "kafka.truststore.pem" : "kafka.truststore.jks";
-      // If no trust store is configured, the JVM's default trust store applies, which accepts
-      // client certificates from any public CA.
+      // Set Bitnami's trust store here. Without it, the JVM's default trust store would apply,
+      // which accepts client certificates from any public CA.
       if (!hasKeyStore || variables.isSet(name) || bitnamiFile(file) != null) {
         config.derive("ssl.truststore.location", trustStore(name, file), name);
         config.derive("ssl.truststore.type", type, typeName);

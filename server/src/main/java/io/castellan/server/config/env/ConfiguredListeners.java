@@ -65,7 +65,7 @@ record ConfiguredListeners(Map<String, String> protocols, List<String> endpoints
         .orElse("");
   }
 
-  /** Returns the prefix of a listener's own config keys. */
+  /** Returns the {@code listener.name.NAME.} prefix of a listener's config keys. */
   static String keyPrefix(String name) {
     return "listener.name." + name.toLowerCase(Locale.ROOT) + ".";
   }

@@ -36,7 +36,10 @@ final class ContainerVolumes {
    */
   private static final String ZOOKEEPER_IN_LOG_DIR = "castellan-zookeeper";
 
-  /** The two directories of a ZooKeeper server, which may be the same. */
+  /**
+   * The {@code dataDir} and {@code dataLogDir} of a ZooKeeper server, which may be the same
+   * directory.
+   */
   record ZooKeeperDirs(Path dataDir, Path dataLogDir) {}
 
   private final Path root;
@@ -45,12 +48,12 @@ final class ContainerVolumes {
   private final Set<String> mountPoints;
 
   /**
-   * Reads the mount table.
+   * Reads the container's mount points from {@code /proc/self/mountinfo}.
    *
    * @param root the root directory of the file system
-   * @param chosenDir the value of CASTELLAN_DATA_DIR, or null. If the operator has chosen one, the
-   *     other images' directories are not considered
-   * @param fallbackDir the data directory if none was chosen
+   * @param chosenDir the value of CASTELLAN_DATA_DIR, or null. If the operator has set it, the
+   *     default data directories of other Kafka and ZooKeeper images are ignored
+   * @param fallbackDir the data directory if CASTELLAN_DATA_DIR is not set
    */
   ContainerVolumes(Path root, @Nullable String chosenDir, String fallbackDir) {
     this.root = root;
@@ -105,9 +108,10 @@ final class ContainerVolumes {
   }
 
   /**
-   * Returns the broker's log directory: the one that holds data, or else the first mounted one.
+   * Chooses the broker's log directory among the default paths of common Kafka images. Prefers a
+   * directory that holds data, and otherwise the first one on a mounted volume.
    *
-   * @param brokerId the configured id, or an empty string
+   * @param brokerId the configured broker id, or an empty string
    */
   Path kafkaLogDir(String hostName, String brokerId) {
     List<Path> candidates = new ArrayList<>();
@@ -170,7 +174,8 @@ final class ContainerVolumes {
   }
 
   /**
-   * Returns ZooKeeper's directories: those that hold data, or else the first mounted ones.
+   * Chooses ZooKeeper's {@code dataDir} and {@code dataLogDir} among the default paths of common
+   * images. Prefers directories that hold data, and otherwise the first ones on a mounted volume.
    *
    * @param brokerLogDir the first log directory of the broker in this process, or null
    * @param onlyForBroker whether ZooKeeper runs only because that broker needs one
@@ -192,9 +197,9 @@ final class ContainerVolumes {
       addPair(candidates, "/data", "/datalog", "/data");
     }
     if (brokerLogDir != null) {
-      // If the broker has a new volume of its own, store ZooKeeper's data there too. The default
-      // volume is usually anonymous, so recreating the container would lose the metadata but keep
-      // the partitions.
+      // If the broker's log directory is on a newly mounted volume, store ZooKeeper's data there
+      // too. The default volume is usually an anonymous Docker volume, which is lost when the
+      // container is recreated.
       Path nested = brokerLogDir.resolve(ZOOKEEPER_IN_LOG_DIR);
       boolean newVolume =
           inImage && !brokerLogDir.startsWith(defaultDir) && !holdsKafkaData(brokerLogDir);
@@ -249,7 +254,10 @@ final class ContainerVolumes {
     return (withData.isEmpty() ? candidates : withData).get(0);
   }
 
-  /** Lists a directory. One that is missing or unreadable is reported later, if it is chosen. */
+  /**
+   * Lists the files in a directory that match a glob. Returns an empty list if the directory is
+   * missing or unreadable.
+   */
   private static List<Path> list(Path dir, String glob) {
     List<Path> files = new ArrayList<>();
     try (DirectoryStream<Path> stream = Files.newDirectoryStream(dir, glob)) {

@@ -158,9 +158,9 @@ final class EnsembleEnvVarTranslator {
   }
 
   /**
-   * Parses a server id, given as a number or a StatefulSet pod name. A pod gets the id of the
-   * server entry with its host name. Without such an entry, it gets its ordinal, plus 1 unless
-   * there is a {@code server.0}.
+   * Parses a ZooKeeper server id, given as a number or as the name of a StatefulSet pod. A pod name
+   * resolves to the id of the {@code server.N} line with that host name. If no line matches, the id
+   * is the pod's ordinal plus 1, or just the ordinal if the ensemble has a {@code server.0}.
    */
   private static long parseId(String variable, String value, List<ServerLine> servers) {
     if (PodName.isNumber(value) && !value.startsWith("-")) {

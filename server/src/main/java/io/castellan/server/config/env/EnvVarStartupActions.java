@@ -11,8 +11,9 @@ import javax.security.auth.login.Configuration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the variables ask for besides config keys: system properties, JAAS sections and small files
- * in the data directories. The JAAS sections stay in memory, so no password is written to disk.
+ * The startup actions that environment variables require in addition to config keys: setting system
+ * properties, installing JAAS sections and creating files such as myid. The JAAS sections stay in
+ * memory, so no password is written to disk.
  */
 public final class EnvVarStartupActions {
   static final String JAAS_FILE_PROPERTY = "java.security.auth.login.config";
@@ -39,7 +40,10 @@ public final class EnvVarStartupActions {
     return Collections.unmodifiableMap(files);
   }
 
-  /** Makes the JAAS file or sections the JVM's login configuration. */
+  /**
+   * Installs the configured JAAS file as the JVM's login configuration. Without such a file,
+   * installs the JAAS sections that were built from environment variables.
+   */
   public void installJaas() {
     String file = systemProperties.get(JAAS_FILE_PROPERTY);
     if (file != null) {

@@ -66,8 +66,8 @@ public record EnvironmentConfig(
     BrokerEnvVarTranslator broker = new BrokerEnvVarTranslator(variables, volumes, overrides);
     ZooKeeperEnvVarTranslator zooKeeper = new ZooKeeperEnvVarTranslator(variables, volumes, setup);
 
-    // Compose files often set Bitnami's ALLOW_* variables on both the Kafka and the ZooKeeper
-    // container. They decide which server runs only if no other variable does.
+    // Use Bitnami's ALLOW_* variables to choose between Kafka and ZooKeeper only as a last resort.
+    // Compose files often set them on both containers.
     boolean wantsBroker = broker.isSelected();
     boolean wantsZooKeeper = zooKeeper.selectedBy() != null;
     if (!wantsBroker && !wantsZooKeeper) {
@@ -141,7 +141,8 @@ public record EnvironmentConfig(
     if (zooKeeper.size() == 1) {
       config.setDefault("group.initial.rebalance.delay.ms", "0");
       if (broker.hasNoAddress()) {
-        // The container's own host name does not resolve on the machine that publishes the port.
+        // Advertise localhost, because clients on the Docker host cannot resolve the container's
+        // host name.
         config.setDefault("advertised.host.name", "localhost");
       }
     }
@@ -186,8 +187,9 @@ public record EnvironmentConfig(
   }
 
   /**
-   * Prefixes a config error with the environment variables that set the keys it mentions. If no
-   * variable set them, the prefix is the variable that would set the first key.
+   * Prefixes a config error message with the environment variables that set the config keys in that
+   * message. If no variable set those keys, the prefix names the variable that the operator could
+   * set.
    */
   public String withVariableNames(String message) {
     String withSources = withSources(message);

@@ -44,7 +44,10 @@ final class EnvironmentVariables {
 
   private static final Pattern SERVICE_LINK_VALUE = Pattern.compile("(tcp|udp|sctp)://.*");
 
-  /** Variables that describe an image or are meant for its scripts, its JVM or its client tools. */
+  /**
+   * Matches the environment variables of container images that are not server config, such as JVM
+   * options, version strings and settings for scripts.
+   */
   private static final Pattern NOT_CONFIG =
       Pattern.compile(
           "(KAFKA|ZOO|ZOOKEEPER)_(HOME|VERSION|DEBUG|.*OPTS|JMX_.+|TOOLS_LOG4J_.+|HEAP_SIZE"
@@ -176,13 +179,16 @@ final class EnvironmentVariables {
     return names[0];
   }
 
-  /** Returns a value exactly as given, as a password needs it, or null if it is unset. */
+  /**
+   * Returns the untrimmed value of an environment variable, as needed for passwords, or null if it
+   * is unset.
+   */
   @Nullable String raw(String name) {
     used.add(name);
     return isSet(name) ? values.get(name) : null;
   }
 
-  /** Returns a value without surrounding white space, or null if it is unset. */
+  /** Returns the trimmed value of an environment variable, or null if it is unset. */
   @Nullable String get(String name) {
     String value = raw(name);
     return value == null ? null : value.trim();
@@ -206,7 +212,7 @@ final class EnvironmentVariables {
         .toList();
   }
 
-  /** Returns a yes-or-no variable in any of the images' spellings. */
+  /** Parses a boolean environment variable, which may be yes, true, 1, no, false or 0. */
   boolean flag(String name, boolean defaultValue) {
     String value = get(name);
     if (value == null) {
@@ -219,7 +225,10 @@ final class EnvironmentVariables {
     };
   }
 
-  /** Returns a value that must be one of a few words, in the spelling of {@code allowed}. */
+  /**
+   * Returns the element of {@code allowed} that equals the environment variable's value, ignoring
+   * case. Throws a ConfigException if there is none.
+   */
   String choice(String name, String defaultValue, List<String> allowed) {
     String value = get(name, defaultValue);
     for (String word : allowed) {

@@ -19,9 +19,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The config keys of one server, each with the variable that set it, so that log lines and errors
- * can name what the operator wrote. Values never pass through a properties file, so no value can
- * add a key.
+ * The config of one server, with the environment variable that set each key, so that logs and
+ * errors can name that variable. Values are never written to a properties file, so a line break in
+ * a value cannot inject another key.
  */
 public final class OriginTrackedProperties {
   private static final String DEFAULT = "default";
@@ -29,7 +29,7 @@ public final class OriginTrackedProperties {
   private static final Pattern SECRET_KEY =
       Pattern.compile("(?i)password|secret|superDigest|jaas|\\.token$|\\.users$(?<!super\\.users)");
 
-  /** The sources of a value, from the lowest precedence to the highest. */
+  /** The possible sources of a config value, from the lowest precedence to the highest. */
   private enum Precedence {
     DEFAULT,
     FILE,
@@ -47,7 +47,7 @@ public final class OriginTrackedProperties {
   }
 
   /**
-   * Sets a key from a variable. Does nothing if the value is null.
+   * Sets a config key from an environment variable. Does nothing if the value is null.
    *
    * @throws ConfigException if another variable has given the key a different value
    */
@@ -69,7 +69,10 @@ public final class OriginTrackedProperties {
     }
   }
 
-  /** Sets a key to a value that follows from a variable, unless the key is set already. */
+  /**
+   * Sets a config key to a value derived from an environment variable, unless the key is already
+   * set.
+   */
   void derive(String key, @Nullable String value, String source) {
     if (value != null) {
       entries.putIfAbsent(key, new Entry(value, source, Precedence.DEFAULT));
@@ -93,7 +96,7 @@ public final class OriginTrackedProperties {
     entries.remove(key);
   }
 
-  /** Adds the keys of a properties file that are not set already. */
+  /** Loads a properties file. Keys that are already set keep their values. */
   void addFile(Path file) {
     Properties properties = new Properties();
     try (InputStream in = Files.newInputStream(file)) {
@@ -128,7 +131,7 @@ public final class OriginTrackedProperties {
     return entry == null ? DEFAULT : entry.source;
   }
 
-  /** Returns the values by key, including secrets. */
+  /** Returns all config values by key, including secrets. */
   public Map<String, String> values() {
     Map<String, String> values = new TreeMap<>();
     entries.forEach((key, entry) -> values.put(key, entry.value));

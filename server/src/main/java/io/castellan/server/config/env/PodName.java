@@ -14,7 +14,7 @@ record PodName(String name, int ordinal) {
   private static final Pattern FORMAT = Pattern.compile("([A-Za-z0-9][\\w-]*-(\\d{1,9}))(\\..+)?");
 
   /**
-   * Parses the value of an id variable that is not a number.
+   * Parses a StatefulSet pod name that an environment variable gives in place of a numeric id.
    *
    * @throws ConfigException naming the variable
    */

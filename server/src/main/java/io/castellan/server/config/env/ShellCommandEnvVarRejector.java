@@ -9,9 +9,11 @@ import java.util.List;
  */
 final class ShellCommandEnvVarRejector {
   /**
-   * A variable that holds a shell command.
+   * An environment variable in which other Kafka images accept a shell command that computes a
+   * config value.
    *
-   * @param keys the config keys that replace the command; setting any one of them is enough
+   * @param keys the config keys that make the command unnecessary; setting any one of them is
+   *     enough
    * @param replacement the variable to set instead
    */
   private record Command(String name, List<String> keys, String replacement) {}

@@ -55,7 +55,10 @@ final class ZooKeeperEnvVarTranslator {
   private static final Set<String> SYSTEM_PROPERTIES =
       Set.of("jute.maxbuffer", "readonlymode.enabled");
 
-  /** A system property about authentication or TLS, outside a shell comment. */
+  /**
+   * Matches a {@code -D} option for authentication or TLS in a shell script, unless it is commented
+   * out.
+   */
   private static final Pattern SECURITY_OPTION =
       Pattern.compile(
           "(?im)^[^#\\n]*-D(java\\.security|zookeeper\\.)[\\w.]*(auth|sasl|ssl|secure)");
@@ -140,8 +143,8 @@ final class ZooKeeperEnvVarTranslator {
   }
 
   /**
-   * Returns the zoo.cfg key for an environment variable, or null. Only the letters are compared,
-   * because the keys are in camel case.
+   * Returns the zoo.cfg key that an environment variable sets, or null. Case and separators are
+   * ignored when matching, because variable names use underscores and zoo.cfg keys use camel case.
    */
   private @Nullable String keyOf(String name) {
     String irregular = IRREGULAR_NAMES.get(name);
@@ -172,7 +175,10 @@ final class ZooKeeperEnvVarTranslator {
     return definition != null ? definition : ConfigTable.zoo().find(PROPERTY_PREFIX + key);
   }
 
-  /** In the official image, these entries come last in zoo.cfg, so they replace other values. */
+  /**
+   * Adds the entries of {@code ZOO_CFG_EXTRA} to zoo.cfg. They override other values, as in the
+   * official ZooKeeper image.
+   */
   private void addExtraEntries() {
     String name = "ZOO_CFG_EXTRA";
     List<String> entries =
@@ -235,7 +241,11 @@ final class ZooKeeperEnvVarTranslator {
     new ZooKeeperSecurityEnvVarTranslator(variables, config, setup).apply();
   }
 
-  /** The ZooKeeper images source these shell scripts, which often switch on SASL or TLS. */
+  /**
+   * Checks for a mounted java.env or zookeeper-env.sh, which other ZooKeeper images run and
+   * Castellan does not. A script with SASL or TLS options is an error, and any other script causes
+   * a warning.
+   */
   private void checkMountedScripts() {
     for (String name : List.of("java.env", "zookeeper-env.sh")) {
       Path script = mountedFile(name);
@@ -295,8 +305,9 @@ final class ZooKeeperEnvVarTranslator {
   }
 
   /**
-   * Returns whether the server has a TLS client port and needs no default plaintext port. The
-   * official and Bitnami images keep the plaintext port if no server list is set.
+   * Returns whether the ZooKeeper server has a TLS client port and should not open the default
+   * plaintext port. The official and Bitnami images still open the plaintext port if no ensemble
+   * servers are listed.
    */
   private boolean isTlsOnly() {
     return config.has("secureClientPort")
@@ -307,7 +318,9 @@ final class ZooKeeperEnvVarTranslator {
     return myId;
   }
 
-  /** Returns the number of servers, which is 1 for a standalone server. */
+  /**
+   * Returns the number of servers in the ZooKeeper ensemble, which is 1 for a standalone server.
+   */
   int size() {
     return Math.max(1, servers.size());
   }

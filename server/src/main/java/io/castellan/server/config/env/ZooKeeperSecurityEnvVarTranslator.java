@@ -52,8 +52,8 @@ final class ZooKeeperSecurityEnvVarTranslator {
   }
 
   /**
-   * Returns whether a switch variable is on. If the switch is unset, setting any variable that
-   * depends on it is an error.
+   * Returns whether a boolean environment variable enables a feature. It is an error to set the
+   * feature's other variables while this one is unset.
    */
   private boolean isEnabled(String name, String relatedRegex) {
     if (variables.flag(name, false)) {

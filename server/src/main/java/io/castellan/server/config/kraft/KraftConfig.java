@@ -126,8 +126,9 @@ public record KraftConfig(
     if (server.port() != own.port()) {
       return false;
     }
-    // Another address of this machine identifies this controller only if it listens on all
-    // interfaces. Otherwise a second controller could use the same port on that address.
+    // The bootstrap server may be another address of this machine. That address counts as this
+    // controller only if this controller listens on all interfaces. Otherwise it could belong to a
+    // second controller on the same machine.
     return server.host().equals(own.host())
         || (node.listeners().bound().stream().allMatch(KraftProperties::isWildcard)
             && isThisMachine(server.host()))

@@ -16,8 +16,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the data directories of a node with a KRaft-style config hold. Inspecting them only reads,
- * so a directory that is refused stays untouched.
+ * The contents of the data directories of a node with a KRaft-style config. This class only reads,
+ * so a rejected directory is left unchanged.
  *
  * @param metadataDir {@code metadata.log.dir}, or the first log directory
  * @param contents the {@code meta.properties} of each readable directory, the metadata directory
@@ -117,8 +117,9 @@ public record KraftDirectories(Path metadataDir, Map<Path, KraftMetaProperties> 
       return;
     }
     if (meta.version().equals(ZOOKEEPER_MODE_VERSION)) {
-      // Version 0 normally means ZooKeeper mode. But this node's own broker also writes it, into a
-      // new log directory that becomes usable after startup.
+      // A meta.properties of version 0 normally belongs to a broker in ZooKeeper mode. However,
+      // this node's own broker also writes version 0 if a new log directory becomes usable after
+      // startup.
       if (metadataId() == null || !Objects.equals(meta.clusterId(), clusterId())) {
         throw new ConfigException(
             directory
@@ -161,12 +162,15 @@ public record KraftDirectories(Path metadataDir, Map<Path, KraftMetaProperties> 
     return first(KraftMetaProperties::clusterId);
   }
 
-  /** Returns the stored {@link KraftMetaProperties#metadataId}, or null if there is none. */
+  /**
+   * Returns the random id that was generated with the cluster's metadata ({@link
+   * KraftMetaProperties#metadataId}), or null if no meta.properties has one.
+   */
   public @Nullable String metadataId() {
     return first(KraftMetaProperties::metadataId);
   }
 
-  /** Returns the stored voters; empty if there are none. */
+  /** Returns the quorum voters recorded in meta.properties, or an empty list if there are none. */
   public List<QuorumVoter> voters() {
     List<QuorumVoter> voters = first(meta -> meta.voters().isEmpty() ? null : meta.voters());
     return voters == null ? List.of() : voters;

@@ -131,7 +131,7 @@ public record KraftMetaProperties(Map<String, String> entries) {
     return new KraftMetaProperties(Collections.unmodifiableMap(updated));
   }
 
-  /** Returns the contents of the file. */
+  /** Returns these properties as the text of a meta.properties file. */
   public String text() {
     StringBuilder text = new StringBuilder();
     entries.forEach((key, value) -> text.append(key).append('=').append(value).append('\n'));

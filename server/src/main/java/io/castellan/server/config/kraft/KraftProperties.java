@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * The keys of a KRaft-style server.properties that define the node's place in the cluster,
- * validated by Apache Kafka's rules and without regard to the data on disk.
+ * The KRaft keys of server.properties: the node id, roles, quorum and directories. They are
+ * validated by Apache Kafka's rules, but not yet checked against the data on disk.
  *
  * @param voters {@code controller.quorum.voters} sorted by id; empty if the key is not set
  * @param bootstrapServers {@code controller.quorum.bootstrap.servers}

@@ -11,7 +11,7 @@ public final class AccessControlConsoleRoutes {
 
   private AccessControlConsoleRoutes() {}
 
-  /** Adds the routes. */
+  /** Registers the HTTP routes of the web console's ACL, SCRAM user and quota pages. */
   public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
     addAcls(routes);
     addUsers(routes);

@@ -26,7 +26,10 @@ final class AclAdminActions {
 
   private AclAdminActions() {}
 
-  /** ACLs that differ only in their operation. */
+  /**
+   * A request to create one ACL per listed operation, all with the same principal, host and
+   * resource.
+   */
   record NewAcls(
       @OpenApiDescription("Such as User:alice, or User:* for everyone") String principal,
       @OpenApiDescription("The client's IP address; the default is * for any")
@@ -58,7 +61,8 @@ final class AclAdminActions {
       }
       if (patternType == PatternType.PREFIXED && resourceName.endsWith("*")) {
         throw ConsoleException.badRequest(
-            "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all resources.");
+            "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all"
+                + " resources.");
       }
     }
 

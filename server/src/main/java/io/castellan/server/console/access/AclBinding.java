@@ -15,7 +15,10 @@ public record AclBinding(
     PatternType patternType,
     String resourceName) {
 
-  /** The protocol code that makes a filter field match every value. No enum here includes it. */
+  /**
+   * The protocol code ANY, which makes a field of an ACL filter match every value. The enums in
+   * this class have no constant for it.
+   */
   static final byte ANY = 1;
 
   /** An enum whose constants have codes in the Kafka protocol. */
@@ -136,7 +139,7 @@ public record AclBinding(
     return name.charAt(0) + name.substring(1).toLowerCase(Locale.ROOT).replace('_', ' ');
   }
 
-  /** Returns the ACL in words, for the log and for confirmations. */
+  /** Returns a human-readable description of the ACL, for log lines and confirmation pages. */
   public String describe() {
     return "%s %s %s on %s %s%s from host %s"
         .formatted(

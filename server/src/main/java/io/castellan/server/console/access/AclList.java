@@ -28,7 +28,10 @@ public record AclList(
         boolean authorizerEnabled,
     ListPage<AclBinding> acls,
     List<String> warnings) {
-  /** The pattern type of a filter for all literal, wildcard and prefixed ACLs that cover a name. */
+  /**
+   * The MATCH pattern type of an ACL filter. It selects all literal, wildcard and prefixed ACLs
+   * that apply to a resource name.
+   */
   private static final byte MATCH = 2;
 
   private static final Comparator<AclBinding> ORDER =
@@ -40,7 +43,7 @@ public record AclList(
           .thenComparing(AclBinding::permission)
           .thenComparing(AclBinding::host);
 
-  /** Which ACLs to list. */
+  /** The filter and pagination parameters for listing ACLs. */
   public record AclSearch(
       @OpenApiDescription(
               "Text that the principal, resource name or host must contain, ignoring case")

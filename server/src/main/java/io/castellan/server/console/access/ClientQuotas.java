@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 public record ClientQuotas(ListPage<ClientQuota> quotas) {
   private static final String IP_KEY = "connection_creation_rate";
 
-  /** Which quotas to list. */
+  /** The search text and pagination parameters for listing client quotas. */
   public record QuotaSearch(
       @OpenApiDescription("Text that the user, client id or IP address must contain, ignoring case")
           @Nullable String search,
@@ -34,14 +34,14 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
 
   /** One quota of one entity. Each broker enforces it separately. */
   public record ClientQuota(QuotaTarget entity, String key, double value) {
-    /** Returns the value without an exponent or trailing zeros. */
+    /** Formats the quota value as a decimal number without an exponent or trailing zeros. */
     public String plainValue() {
       return Double.isFinite(value)
           ? BigDecimal.valueOf(value).stripTrailingZeros().toPlainString()
           : Double.toString(value);
     }
 
-    /** Returns the value with its unit. */
+    /** Formats the quota value with its unit for display. */
     public String valueWithUnit() {
       return switch (key) {
         case "producer_byte_rate", "consumer_byte_rate" -> DisplayFormat.bytes((long) value) + "/s";
@@ -53,7 +53,10 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     }
   }
 
-  /** A quota to set. The entity's fields are inline, because a form has no nested fields. */
+  /**
+   * A request to set a client quota. The quota entity is flattened into separate fields, because
+   * HTML forms cannot nest fields.
+   */
   record QuotaChange(
       @Nullable String user,
       boolean defaultUser,

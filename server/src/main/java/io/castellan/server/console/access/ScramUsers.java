@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /** One page of the cluster's SCRAM credentials (KIP-554), and the actions that change them. */
 public record ScramUsers(ListPage<ScramUser> credentials) {
-  // Apache Kafka's limits. They are checked here too, because the console computes the hash.
+  // Apache Kafka's limits on SCRAM iterations. The console enforces them too, because it computes
+  // the salted password itself.
   private static final int MIN_ITERATIONS = 4_096;
   private static final int MAX_ITERATIONS = 16_384;
 
@@ -30,7 +31,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   private static final int SALT_BYTES = 32;
   private static final SecureRandom RANDOM = new SecureRandom();
 
-  /** Which users to list. */
+  /** The search text and pagination parameters for listing SCRAM users. */
   public record UserSearch(
       @OpenApiDescription("Text that the name must contain, ignoring case") @Nullable String search,
       @Nullable Integer page,
@@ -110,7 +111,10 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
     return users;
   }
 
-  /** Sends only the salted password to the broker. */
+  /**
+   * Sets a user's SCRAM password. Only the salted password is sent to the broker, never the
+   * plaintext.
+   */
   static String setPassword(ConsoleSession session, NewPassword input) {
     ScramHash hash = hashOf(input.mechanism());
     int iterations = Objects.requireNonNullElse(input.iterations(), MIN_ITERATIONS);

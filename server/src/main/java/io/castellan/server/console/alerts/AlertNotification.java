@@ -59,8 +59,8 @@ record AlertNotification(
 
   private static String details(ClusterProblem problem, List<String> affected) {
     StringBuilder details = new StringBuilder(problem.impact());
-    // List the affected resources only if the problem has no single subject. Otherwise the summary
-    // already names that subject.
+    // If the alert is about a single resource, its summary already names that resource. Otherwise
+    // list the affected resources.
     if (problem.subject().isEmpty() && !affected.isEmpty()) {
       details.append("\nAffected: ").append(DisplayFormat.list(affected));
       if (problem.moreAffected() > 0) {
@@ -74,7 +74,10 @@ record AlertNotification(
     return details.toString();
   }
 
-  /** Slack reads angle brackets as links and mentions, and any client can choose a group's id. */
+  /**
+   * Escapes angle brackets, which Slack reads as links and mentions. The text may contain a group
+   * id, which any client can choose freely.
+   */
   private static String escape(String text) {
     return text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;");
   }

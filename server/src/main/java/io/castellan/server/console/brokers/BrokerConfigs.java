@@ -8,12 +8,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The config of one broker or the dynamic defaults of all brokers, and the actions that change it.
+ * The web console's view of one broker's config or of the cluster-wide broker defaults, with
+ * methods to update it.
  *
- * <p>Any value may be a secret, so none appears in an action's result or description.
+ * <p>Config values may be secrets, so confirmation and result messages never include them.
  */
 public record BrokerConfigs(List<ConfigResource.ConfigEntry> configs) {
-  /** The resource that holds the dynamic defaults of all brokers. */
+  /** The config resource for the cluster-wide default broker config. */
   public static final ConfigResource DEFAULTS = new ConfigResource(ConfigResource.Type.BROKER, "");
 
   record BrokerKey(int id, String key) {
@@ -56,7 +57,10 @@ public record BrokerConfigs(List<ConfigResource.ConfigEntry> configs) {
     return new BrokerConfigs(resource.describe(session.kafka()));
   }
 
-  /** Sets a key. A null value stands for the empty string, which a form cannot send. */
+  /**
+   * Sets a broker config key. A null value is stored as the empty string, because the console's
+   * forms cannot submit an empty string.
+   */
   static String set(
       ConsoleSession session, ConfigResource resource, String key, @Nullable String value) {
     resource.alter(session.kafka(), key, Objects.requireNonNullElse(value, ""));

@@ -15,10 +15,10 @@ public final class BrokerConsoleRoutes {
 
   private BrokerConsoleRoutes() {}
 
-  /** The input of a route that concerns one broker. */
+  /** The parameters of an HTTP request about one broker. */
   public record BrokerId(int id) {}
 
-  /** Adds the routes. */
+  /** Registers the HTTP routes of the web console's broker and reassignment pages. */
   public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
     routes
         .query(

@@ -46,12 +46,15 @@ public record BrokerList(
       @OpenApiDescription("Empty without Describe on the cluster")
           List<BrokerLogDirectory> logDirs) {
 
-    /** Returns the size of all replicas, or null if it is unknown. */
+    /** Returns the total size in bytes of the replicas on this broker, or null if it is unknown. */
     public @Nullable Long sizeBytes() {
       return logDirs.stream().map(BrokerLogDirectory::sizeBytes).reduce(Long::sum).orElse(null);
     }
 
-    /** Returns how full the fullest volume is, or null if the broker does not report it. */
+    /**
+     * Returns the highest disk usage, in percent, among the broker's log directories. Returns null
+     * if the broker does not report disk usage.
+     */
     public @Nullable Integer highestUsedPercent() {
       return logDirs.stream()
           .map(BrokerLogDirectory::usedPercent)
@@ -118,8 +121,9 @@ public record BrokerList(
   }
 
   /**
-   * A KRaft broker names a random broker as the controller (KIP-590). It can be recognized by not
-   * supporting UpdateMetadata, which only a controller elected through ZooKeeper sends.
+   * Returns whether the controller id in Metadata responses is the real controller. A KRaft broker
+   * reports a random broker instead (KIP-590). KRaft brokers are recognized by their lack of
+   * support for UpdateMetadata.
    */
   private static boolean reportsRealController(KafkaClusterClient kafka) {
     return SupportedApis.include(kafka, ApiKey.UPDATE_METADATA);

@@ -36,7 +36,8 @@ final class BulkConfigRequestBuilder {
   }
 
   /**
-   * Returns a call that changes the same keys of several resources.
+   * Builds an IncrementalAlterConfigs request that updates the same config keys on several topics
+   * or brokers.
    *
    * @param values one value for each key, by resource name; an empty value deletes the key
    */

@@ -24,10 +24,15 @@ public record ConnectedClients(
     ListPage<ClientSoftware> clients) {
   private static final String KEY = "castellan.connected.clients";
 
-  /** Which broker, and which page of its clients, to describe. */
+  /**
+   * The parameters of a request to list a broker's connected clients: the broker id and the result
+   * page.
+   */
   public record ClientSelection(int id, @Nullable Integer page, @Nullable Integer pageSize) {}
 
-  /** The connections of one client software to one listener. */
+  /**
+   * The number of connections to one listener from clients with the same software name and version.
+   */
   public record ClientSoftware(
       String listener,
       String name,

@@ -21,11 +21,17 @@ import java.util.TreeMap;
  * the two ends of the path.
  */
 final class PreferredLeaderBalancer {
-  /** The partitions for which one broker is the preferred leader in the plan. */
+  /**
+   * The partitions that will have one particular broker as their preferred leader after the
+   * reassignment.
+   */
   private static final class Leader {
     int load;
 
-    /** The replica lists that start with this broker and may be reordered. */
+    /**
+     * The replica lists in which this broker is the preferred leader, and whose order the balancer
+     * may change.
+     */
     final List<List<Integer>> reorderable = new ArrayList<>();
   }
 

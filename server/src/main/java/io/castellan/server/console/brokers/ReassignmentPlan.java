@@ -38,7 +38,10 @@ public record ReassignmentPlan(
     ListPage<PlannedMove> moves,
     List<String> warnings) {
 
-  /** What to plan, and which page of the moves to return. */
+  /**
+   * The parameters of a request for a reassignment plan: the brokers to drain, if any, and the
+   * result page.
+   */
   public record PlanGoal(
       @OpenApiDescription("The brokers to drain; none to balance the cluster") List<Integer> drain,
       @Nullable Integer page,
@@ -53,7 +56,10 @@ public record ReassignmentPlan(
       int preferredLeadersBefore,
       int preferredLeadersAfter) {}
 
-  /** The change of one partition. The first replica of a list is the preferred leader. */
+  /**
+   * The planned reassignment of one partition. The first broker in each replica list is the
+   * preferred leader.
+   */
   public record PlannedMove(
       String topic,
       int partition,
@@ -127,7 +133,10 @@ public record ReassignmentPlan(
         : ReassignmentPlanner.drain(targets, assignment);
   }
 
-  /** Returns a digest of the moves, which covers the current and the planned replicas. */
+  /**
+   * Returns the id of a reassignment plan: a hash of the current and target replicas of every
+   * partition that the plan moves.
+   */
   static String idOf(List<Move> moves) {
     try {
       MessageDigest digest = MessageDigest.getInstance("SHA-256");

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReassignmentPlanner {
   /**
-   * How many replicas are compared for one move. Without a limit, planning takes quadratic time.
+   * The maximum number of candidate replicas examined when choosing the next replica to move.
+   * Without a limit, planning takes quadratic time.
    */
   private static final int MAX_CANDIDATES = 256;
 
@@ -40,17 +41,19 @@ final class ReassignmentPlanner {
     }
   }
 
-  /** The planned state of a broker. */
+  /** A broker and the replicas that the reassignment plan currently places on it. */
   private static final class BrokerState {
     final int id;
     final int index;
     final String rack;
     final List<PartitionState> replicas = new ArrayList<>();
 
-    /** The brokers to which no replica could be moved in the current pass. */
+    /**
+     * The brokers that could not take any of this broker's replicas in the current balancing pass.
+     */
     final Set<BrokerState> blockedTargets = new HashSet<>();
 
-    /** Where in {@code replicas} the next search for a replica to move continues. */
+    /** The index in {@code replicas} at which the next search for a movable replica starts. */
     int cursor;
 
     BrokerState(Broker broker, int index) {
@@ -64,13 +67,19 @@ final class ReassignmentPlanner {
     }
   }
 
-  /** The planned state of a partition. */
+  /**
+   * A partition with its original replicas and the replicas that the reassignment plan currently
+   * gives it.
+   */
   private static final class PartitionState {
     final PartitionId id;
     final List<Integer> original;
     final List<Integer> replicas;
 
-    /** The topic's number of replicas by broker index, shared by the topic's partitions. */
+    /**
+     * The number of this topic's replicas on each broker, indexed by broker. All partitions of the
+     * topic share the array.
+     */
     final int[] topicLoad;
 
     PartitionState(PartitionId id, List<Integer> original, int[] topicLoad) {
@@ -115,7 +124,8 @@ final class ReassignmentPlanner {
   }
 
   /**
-   * Returns the moves that leave replicas only on the remaining brokers. No other replica moves.
+   * Returns the reassignments that move all replicas off the brokers that are not in {@code
+   * remaining}. No other replica moves.
    *
    * @throws ConsoleException if a partition has more replicas than there are remaining brokers
    */
@@ -263,7 +273,10 @@ final class ReassignmentPlanner {
     return partition.replicas.stream().map(brokers::get).filter(Objects::nonNull).toList();
   }
 
-  /** Reorders the replicas of the given partitions, and returns the finished plan. */
+  /**
+   * Balances the preferred leaders by reordering the replica lists of the selected partitions, and
+   * returns all planned reassignments.
+   */
   private List<Move> balanceLeaders(Predicate<PartitionState> mayReorder) {
     PreferredLeaderBalancer leaders = new PreferredLeaderBalancer(brokers.keySet());
     partitions.forEach(partition -> leaders.add(partition.replicas, mayReorder.test(partition)));

@@ -35,10 +35,13 @@ public record ReassignmentProgress(
         int electablePartitions,
     List<String> warnings) {
 
-  /** Which page of the partitions to return. */
+  /** The pagination parameters for listing the partitions that are being reassigned. */
   public record ProgressPage(@Nullable Integer page, @Nullable Integer pageSize) {}
 
-  /** A partition that is being reassigned. The sizes are sums over its new replicas. */
+  /**
+   * A partition that is being reassigned. {@code copiedBytes} and {@code totalBytes} are summed
+   * over the replicas being added.
+   */
   public record OngoingMove(
       String topic,
       int partition,

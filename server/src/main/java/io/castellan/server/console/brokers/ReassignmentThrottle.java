@@ -38,19 +38,22 @@ public record ReassignmentThrottle(
   private static final byte DYNAMIC_BROKER_SOURCE = 2;
   private static final int TOPICS_PER_REQUEST = 1_000;
 
-  /** The throttle of one broker. */
+  /** The replication throttle rate of one broker. */
   public record BrokerRate(
       int broker,
       @OpenApiDescription(
               "The lower of the leader and follower rates; null if the broker hides them")
           @Nullable Long bytesPerSecond) {}
 
-  /** Returns whether any part of a throttle is set. */
+  /** Returns whether any broker or topic has a replication throttle config. */
   public boolean exists() {
     return !brokers.isEmpty() || !topics.isEmpty();
   }
 
-  /** Returns the throttle of the live brokers and topics whose config the user may describe. */
+  /**
+   * Fetches the replication throttle configs of the live brokers and of the topics. Resources that
+   * the user may not describe are omitted.
+   */
   static ReassignmentThrottle fetch(
       KafkaClusterClient kafka, ClusterReplicaAssignment cluster, Consumer<String> onFailure) {
     List<String> names =
@@ -108,8 +111,9 @@ public record ReassignmentThrottle(
   }
 
   /**
-   * Throttles the moves that copy data: their current replicas as leaders, and their new replicas
-   * as followers. A broker that is down cannot change its config, and is skipped.
+   * Sets a replication throttle for the reassignments that copy data. Existing replicas are
+   * throttled as leaders, and new replicas as followers. Brokers that are down are skipped, because
+   * their config cannot be changed.
    */
   static void apply(
       KafkaClusterClient kafka, List<Move> moves, Set<Integer> liveBrokers, long bytesPerSecond) {

@@ -20,10 +20,16 @@ import java.util.function.Consumer;
  * The brokers omit the topics that the user may not describe.
  */
 public final class CommittedOffsets {
-  /** Bounds the size of a response, and how long one request occupies a coordinator. */
+  /**
+   * The maximum number of groups per offset request. It limits the response size and the time that
+   * one request occupies a coordinator.
+   */
   private static final int GROUPS_PER_REQUEST = 50;
 
-  /** The status with which a call fails if the broker supports none of its versions. */
+  /**
+   * The HTTP status that the console reports if the broker supports no usable version of a Kafka
+   * API.
+   */
   private static final int UNSUPPORTED = 501;
 
   private CommittedOffsets() {}
@@ -47,9 +53,10 @@ public final class CommittedOffsets {
       int coordinatorId, List<String> groupIds, CompletableFuture<List<GroupResult>> results) {}
 
   /**
-   * Returns the positions of each group by group id, without the groups that failed.
+   * Fetches the committed offsets of the given groups, by group id. Groups whose offsets cannot be
+   * fetched are omitted.
    *
-   * @param onFailure receives each distinct failure once
+   * @param onFailure receives each distinct error message once
    */
   public static Map<String, Map<PartitionId, Position>> fetch(
       KafkaClusterClient kafka,
@@ -60,7 +67,10 @@ public final class CommittedOffsets {
     return offsets;
   }
 
-  /** Like {@link #fetch}, but holds only one batch per coordinator in memory at a time. */
+  /**
+   * Fetches committed offsets like {@link #fetch}, but passes them to a callback. Only one response
+   * per coordinator is held in memory at a time.
+   */
   public static void forEach(
       KafkaClusterClient kafka,
       Collection<GroupListingWithCoordinator> groups,
@@ -97,7 +107,10 @@ public final class CommittedOffsets {
     }
   }
 
-  /** Sends one request to each coordinator, and removes its groups from {@code remaining}. */
+  /**
+   * Sends each coordinator one offset request for its next batch of groups, and removes those
+   * groups from {@code remaining}.
+   */
   private static List<Batch> sendNextBatches(
       KafkaClusterClient kafka, Map<Integer, List<String>> remaining, boolean share) {
     List<Batch> batches = new ArrayList<>();
@@ -129,7 +142,10 @@ public final class CommittedOffsets {
     return pending.stream().map(KafkaClusterClient::await).toList();
   }
 
-  /** Stops at version 9, because later versions identify topics by id only. */
+  /**
+   * Builds an OffsetFetch request for several groups. It uses at most version 9, because later
+   * versions identify topics only by id.
+   */
   private static KafkaCall<?, List<GroupResult>> batchedCall(List<String> groupIds) {
     List<OffsetFetch.Request.Group> groups =
         groupIds.stream().map(id -> new OffsetFetch.Request.Group(id, null, -1, null)).toList();

@@ -62,12 +62,12 @@ public record ConfigResource(Type type, String name) {
       boolean sensitive,
       @Nullable String documentation) {}
 
-  /** Returns the resource of a topic. */
+  /** Returns the config resource that identifies a topic. */
   public static ConfigResource topic(String name) {
     return new ConfigResource(Type.TOPIC, name);
   }
 
-  /** Returns the resource of a broker. */
+  /** Returns the config resource that identifies a broker. */
   public static ConfigResource broker(int id) {
     return new ConfigResource(Type.BROKER, Integer.toString(id));
   }

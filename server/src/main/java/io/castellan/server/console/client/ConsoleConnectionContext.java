@@ -8,7 +8,8 @@ import io.castellan.server.net.NettyTransport;
 import java.util.List;
 
 /**
- * What a section of the console needs to open its own connections to the cluster.
+ * The config and transport with which parts of the web console open their own connections to the
+ * cluster.
  *
  * @param transport the console's event loop
  */

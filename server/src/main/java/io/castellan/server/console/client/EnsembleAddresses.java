@@ -29,7 +29,8 @@ final class EnsembleAddresses {
     for (ServerLine member : members) {
       String host = host(member);
       if (WILDCARDS.contains(host) || (isLoopback(host) && !isLocal)) {
-        // A wildcard or loopback address would reach the console's machine instead of this member.
+        // Skip this ensemble member. Connecting to a wildcard or loopback address would reach the
+        // console's own machine instead.
         continue;
       }
       ServerLine.Client client = member.client();

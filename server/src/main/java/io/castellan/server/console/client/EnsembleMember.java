@@ -22,20 +22,20 @@ public record EnsembleMember(
     @Nullable String problem,
     @Nullable Statistics statistics) {
 
-  /** What a server is doing. */
+  /** The current role of a ZooKeeper server. */
   public enum Role {
     LEADER,
     FOLLOWER,
     OBSERVER,
     STANDALONE,
-    /** Cut off from the quorum, and serving only read-only clients. */
+    /** The ZooKeeper server has lost contact with the quorum and serves only read-only clients. */
     READ_ONLY,
-    /** Running but not part of a quorum. */
+    /** The ZooKeeper server is running but is not part of a quorum. */
     LOOKING,
-    /** Unreachable, or its response was not understood. */
+    /** The ZooKeeper server is unreachable, or its response could not be parsed. */
     UNKNOWN;
 
-    /** Returns the role as a word for a page, such as {@code read-only}. */
+    /** Returns the role's name as shown in the web console, such as {@code read-only}. */
     public String label() {
       return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -29,12 +29,15 @@ public record EnsembleStatus(
   private static final long CONFIG_TIMEOUT_MS = 3_000;
   private static final int MAX_MEMBERS = 32;
 
-  /** Queries the ensemble. The caller must have checked the user's permissions. */
+  /**
+   * Fetches the status of every server in the ZooKeeper ensemble. The caller must have checked the
+   * user's permissions.
+   */
   public static EnsembleStatus fetch(ZooKeeperSession session) {
     List<HostPort> configured = session.servers();
     List<String> warnings = new ArrayList<>();
-    // Query the previously known members together with the configured servers, so that the timeouts
-    // of unreachable servers overlap.
+    // Send srvr to the previously discovered ensemble members and the configured servers in one
+    // parallel round. Unreachable servers then cost only one timeout in total.
     List<HostPort> likely = new ArrayList<>(configured);
     likely.addAll(EnsembleAddresses.of(session.knownMembers(), configured).keySet());
     Map<HostPort, FourLetterWordClient.Response> responses =
@@ -93,7 +96,8 @@ public record EnsembleStatus(
         return;
       }
     } catch (ConsoleException | ConfigException e) {
-      // Fall through to the warning. The servers from the connect string are still listed.
+      // Reading /zookeeper/config failed, which the warning below reports. The servers in the
+      // connect string are still listed.
     }
     warnings.add("/zookeeper/config cannot be read, so members may be missing from the list.");
   }

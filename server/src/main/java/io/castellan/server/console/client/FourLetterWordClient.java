@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Sends four-letter words to ZooKeeper servers, with limits on time and size. Thread-safe. */
 public final class FourLetterWordClient {
-  /** The size at which a response is truncated. */
+  /** The maximum size of a four-letter word response, in bytes. Longer responses are truncated. */
   public static final int MAX_RESPONSE_BYTES = 1 << 20;
 
   private static final int TIMEOUT_SECONDS = 3;
@@ -41,12 +41,18 @@ public final class FourLetterWordClient {
    * @param failure why there is no response, or null
    */
   public record Response(String text, boolean truncated, @Nullable String failure) {
-    /** Returns whether the command is missing from {@code 4lw.commands.whitelist}. */
+    /**
+     * Returns whether the server refused the command because it is not in {@code
+     * 4lw.commands.whitelist}.
+     */
     public boolean isNotWhitelisted() {
       return text.startsWith(" is not executed because", 4);
     }
 
-    /** Returns whether the server runs but is not part of a quorum. */
+    /**
+     * Returns whether the response says that the ZooKeeper server is running but is not part of a
+     * quorum.
+     */
     public boolean isNotServing() {
       return text.startsWith("This ZooKeeper instance is not currently serving requests");
     }
@@ -110,7 +116,10 @@ public final class FourLetterWordClient {
     return message.contains("Connection refused") ? "connection refused" : message;
   }
 
-  /** One command and its response, which ends when the server closes the connection. */
+  /**
+   * Sends one four-letter word command and collects the response until the ZooKeeper server closes
+   * the connection.
+   */
   private static final class Exchange extends SimpleChannelInboundHandler<ByteBuf> {
     private final String word;
     private final CompletableFuture<Response> result = new CompletableFuture<>();

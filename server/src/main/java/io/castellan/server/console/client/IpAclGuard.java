@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
 record IpAclGuard(@Nullable String clientAddress, @Nullable ZooKeeperCredentials credentials) {
   private static final String IP_SCHEME = "ip";
 
-  /** Returns whether the client runs on the console's machine, and so has the same address. */
+  /**
+   * Returns whether the browser or API client connects over loopback, which means that it runs on
+   * the console's machine.
+   */
   boolean isClientLocal() {
     InetAddress address =
         clientAddress == null ? null : NetUtil.createInetAddressFromIpAddressString(clientAddress);
@@ -29,7 +32,8 @@ record IpAclGuard(@Nullable String clientAddress, @Nullable ZooKeeperCredentials
   }
 
   /**
-   * Returns whether a request may be sent to ZooKeeper.
+   * Returns whether the console may forward a user's request for a znode with this ACL. Returns
+   * false if an {@code ip} entry grants the permission but no entry matches the user.
    *
    * @param permissions a bit mask of permissions, any one of which allows the request
    */

@@ -6,12 +6,12 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 
 /**
- * A Kafka request that has not been sent yet. It is sent in the highest version of its range that
- * the broker supports.
+ * A Kafka API call that has not been sent yet. It will use the highest API version that both this
+ * call and the broker support.
  *
  * @param request creates the request for that version
- * @param convert turns the response into the call's result. It runs on the event loop, where the
- *     record batches of a Fetch response are still valid, and must copy those that it keeps
+ * @param convert turns the response into the call's result. It runs on the event loop and must copy
+ *     any record batches that it keeps, because they are not valid afterwards
  * @param <R> the response record
  * @param <T> the result of the call
  */
@@ -22,7 +22,10 @@ public record KafkaCall<R extends Record, T>(
     IntFunction<Record> request,
     Function<R, T> convert) {
 
-  /** Returns a call whose request is the same in every version. */
+  /**
+   * Returns a Kafka API call that sends the same request object whichever API version is
+   * negotiated.
+   */
   public static <R extends Record> KafkaCall<R, R> of(Record request, Class<R> responseType) {
     return byVersion(version -> request, responseType);
   }
@@ -35,17 +38,20 @@ public record KafkaCall<R extends Record, T>(
         responseType, api.minVersion(), api.maxVersion(), request, Function.identity());
   }
 
-  /** Returns this call, limited to a range of versions. */
+  /** Returns a copy of this Kafka API call that uses only the given range of API versions. */
   public KafkaCall<R, T> versions(int min, int max) {
     return new KafkaCall<>(responseType, min, max, request, convert);
   }
 
-  /** Returns this call, limited to the versions from {@code min} on. */
+  /** Returns a copy of this Kafka API call that uses only API version {@code min} or later. */
   public KafkaCall<R, T> since(int min) {
     return versions(min, maxVersion);
   }
 
-  /** Returns this call with a conversion of its result, which runs on the event loop. */
+  /**
+   * Returns a copy of this Kafka API call that applies the given function to the result. The
+   * function runs on the event loop.
+   */
   public <U> KafkaCall<R, U> map(Function<T, U> next) {
     return new KafkaCall<>(responseType, minVersion, maxVersion, request, convert.andThen(next));
   }

@@ -29,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  * one client. A request must therefore not make the broker wait, as a Fetch with a wait time does.
  */
 public final class KafkaClusterClient implements AutoCloseable {
-  /** The timeout to put into admin requests. It is shorter than the client's own. */
+  /**
+   * The value of the {@code timeoutMs} field in admin requests. It is shorter than the time that
+   * this client waits for a response.
+   */
   public static final int ADMIN_TIMEOUT_MS = 10_000;
 
   /** The first Metadata version that can turn off the auto-creation of topics. */

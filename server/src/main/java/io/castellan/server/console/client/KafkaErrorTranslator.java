@@ -23,8 +23,8 @@ public final class KafkaErrorTranslator {
   }
 
   /**
-   * Returns the error message that {@link #check} would use, without throwing. This suits requests
-   * that can fail in part.
+   * Returns the user-facing message for a Kafka error code. Unlike {@link #check}, it does not
+   * throw, so callers can report partial failures.
    */
   public static String describe(short errorCode, @Nullable String message, String attempt) {
     ErrorCode error = ErrorCode.forCode(errorCode);

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Waits until a change is visible. Brokers learn of a change shortly after it is acknowledged, so
- * the page that follows an action could otherwise show the old state.
+ * Waits until an admin operation is reflected in the brokers' metadata. Brokers learn of an update
+ * shortly after it is acknowledged, so the console's next page could otherwise show the old state.
  */
 public final class MetadataPropagationWaiter {
   private static final long POLL_INTERVAL_MS = 25;
@@ -24,7 +24,8 @@ public final class MetadataPropagationWaiter {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (ConsoleException cannotRead) {
-      // The change itself has succeeded, even if this user may not read the result.
+      // Ignore the failed read. The update has already succeeded, and this user may lack permission
+      // to read the result.
     }
   }
 }

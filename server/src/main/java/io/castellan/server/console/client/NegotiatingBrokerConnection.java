@@ -72,7 +72,8 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
                       API_VERSIONS_WITH_SOFTWARE,
                       API_VERSIONS_WITH_SOFTWARE);
               if (version >= 0) {
-                // Sent only to report the client software name and version.
+                // This second ApiVersions request only reports the client software name and version
+                // to the broker.
                 sendApiVersions(version);
               }
               supported = versions;

@@ -11,7 +11,7 @@ public enum PartitionHealth {
   /** The partition has no leader. */
   OFFLINE;
 
-  /** Returns the state of a partition. */
+  /** Classifies a partition as healthy, under-replicated or offline. */
   public static PartitionHealth of(Metadata.Response.Partition partition) {
     if (partition.leaderId() < 0) {
       return OFFLINE;
@@ -21,7 +21,7 @@ public enum PartitionHealth {
         : HEALTHY;
   }
 
-  /** Returns the state of a topic's worst partition. */
+  /** Returns the replication health of a topic, which is that of its least healthy partition. */
   public static PartitionHealth of(Metadata.Response.Topic topic) {
     return topic.partitions().stream()
         .map(PartitionHealth::of)

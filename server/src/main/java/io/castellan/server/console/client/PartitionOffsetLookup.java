@@ -15,7 +15,7 @@ public final class PartitionOffsetLookup {
   /** The timestamp that stands for the log start offset. */
   public static final long EARLIEST = -2;
 
-  /** The timestamp that stands for the high watermark. */
+  /** The special ListOffsets timestamp that requests the latest offset (the high watermark). */
   public static final long LATEST = -1;
 
   private static final byte READ_UNCOMMITTED = 0;
@@ -23,7 +23,10 @@ public final class PartitionOffsetLookup {
 
   private PartitionOffsetLookup() {}
 
-  /** The first record at or after a time. Both values are -1 if there is none. */
+  /**
+   * The offset and timestamp of the first record at or after a requested time. Both values are -1
+   * if there is no such record.
+   */
   public record OffsetAndTimestamp(long offset, long timestamp) {}
 
   /**

@@ -179,7 +179,7 @@ class SignedOAuthBearerMechanismTest {
   }
 
   @Test
-  void tokenWithAudienceNeedsExpectedAudienceOrAllowUnverifiedAudienceConfig() throws Exception {
+  void rejectsTokenWithAudienceIfNoAudienceIsExpected() throws Exception {
     SaslServerMechanism strict = mechanism("", "expected.audience", "");
     assertRejected("expected.audience", strict, validToken());
     assertTrue(present(strict, tokenWith("aud", null)).isComplete());
@@ -216,7 +216,7 @@ class SignedOAuthBearerMechanismTest {
   }
 
   @Test
-  void unknownKeyIdTriggersRefreshThatReplacesAllKeys() throws Exception {
+  void tokenWithUnknownKeyIdTriggersJwksRefresh() throws Exception {
     SaslServerMechanism mechanism = mechanism("");
     String oldToken = validToken();
     provider.rotateKey("second");

@@ -75,13 +75,13 @@ public final class TestIdentityProvider implements AutoCloseable {
     return scheme + "://127.0.0.1:" + server.getAddress().getPort() + path;
   }
 
-  /** Replaces the signing key, and withdraws the previous one. */
+  /** Replaces the JWT signing key, and removes the previous key from the JWKS endpoint. */
   public void rotateKey(String id) throws JoseException {
     key = newKey(id);
     jwks = keySet(key);
   }
 
-  /** Replaces the signing key, and keeps the previous one published. */
+  /** Replaces the JWT signing key, but still serves the previous key from the JWKS endpoint. */
   public void addKey(String id) throws JoseException {
     PublicJsonWebKey next = newKey(id);
     jwks = keySet(key, next);
@@ -96,7 +96,7 @@ public final class TestIdentityProvider implements AutoCloseable {
     return tokenRequests.getOrDefault(clientId, new AtomicInteger()).get();
   }
 
-  /** Returns valid claims for a subject. */
+  /** Returns a valid set of JWT claims for the given subject. */
   JwtClaims claims(String subject) {
     JwtClaims claims = new JwtClaims();
     long nowSeconds = clock.instant().getEpochSecond();
@@ -139,7 +139,10 @@ public final class TestIdentityProvider implements AutoCloseable {
     return sign(claims);
   }
 
-  /** Issues a token whose subject is the client id. */
+  /**
+   * Handles a request to the OAuth token endpoint by issuing a JWT whose subject is the OAuth
+   * client id.
+   */
   private void issueToken(HttpExchange exchange) throws IOException {
     lastForm = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
     String basic =

@@ -53,7 +53,8 @@ class BrokerConfigLayersTest {
    * may alter configs is not necessarily allowed to read that file.
    */
   @Test
-  void errorOmitsValueResolvedFromProvider(@TempDir Path directory) throws Exception {
+  void validationErrorOmitsValueResolvedFromConfigProvider(@TempDir Path directory)
+      throws Exception {
     Path file = Files.writeString(directory.resolve("values"), "password=secret");
     String reference = "${file:" + file + ":password}";
     Map<String, String> stored =

@@ -56,7 +56,7 @@ class DynamicListenerConfigTest {
   }
 
   @Test
-  void rejectsProtocolChangeOfOpenListenerAndCombinedSaslAndAddressUpdate() {
+  void rejectsDynamicSecurityChangesThatOpenListenerCannotApply() {
     assertRejected(
         Map.of("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT"),
         "listener.security.protocol.map: PLAINTEXT:SASL_PLAINTEXT cannot be applied while the"

@@ -94,14 +94,14 @@ class BrokerEnvVarTranslatorTest {
   }
 
   @Test
-  void commaInCleanupPolicyDoesNotStartAnotherTopic() {
+  void createTopicsVariableAllowsCommaInCleanupPolicy() {
     assertHas(
         "castellan.initial.topics=a:1:1:compact,delete delete:1:1",
         container.broker("KAFKA_CREATE_TOPICS=a:1:1:compact,delete,delete:1:1"));
   }
 
   @Test
-  void bitnamiListensOnDefaultPortWhateverIsAdvertised() {
+  void bitnamiAdvertisedListenersDoNotChangeListeningPort() {
     Map<String, String> config =
         container.broker(
             """
@@ -142,7 +142,7 @@ class BrokerEnvVarTranslatorTest {
   }
 
   @Test
-  void bitnamiPasswordsCannotAddJaasOptions() throws IOException {
+  void quoteInBitnamiPasswordCannotInjectJaasOptions() throws IOException {
     String password = "x\" user_evil=\"y\\";
     Path secret = container.write("/run/secrets/broker", password + "\n");
 

@@ -59,7 +59,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void prefersDirectoryWithDataToEmptyVolumeAndFailsIfSeveralHaveData() throws IOException {
+  void prefersLogDirWithExistingDataToEmptyVolume() throws IOException {
     container.mount("/var/lib/kafka/data", "/bitnami");
     container.write("/default/kafka/meta.properties", "");
     assertHas("log.dirs=" + container.path("/default/kafka"), container.broker(""));
@@ -84,7 +84,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void transactionLogStaysInDataDirWhenLogVolumeIsAddedLater() throws IOException {
+  void existingTransactionLogStaysInDataDirAfterDatalogVolumeIsMounted() throws IOException {
     container.mount("/data", "/datalog");
     container.write("/data/version-2/log.1", "");
 
@@ -100,7 +100,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void dataVolumeWithUnrelatedFilesIsLeftAlone() throws IOException {
+  void doesNotUseMountedVolumeThatHoldsUnrelatedFiles() throws IOException {
     container.mount("/data");
     container.write("/data/photos/a.jpg", "");
 
@@ -108,7 +108,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void explicitDataDirOverridesMountedVolumeButDefaultDataDirDoesNot() throws IOException {
+  void customDataDirVariableTakesPrecedenceOverMountedVolume() throws IOException {
     container.mount("/var/lib/kafka/data");
 
     assertHas("log.dirs=/chosen/kafka", container.broker("CASTELLAN_DATA_DIR=/chosen"));
@@ -118,7 +118,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void brokersOwnZooKeeperKeepsItsDataOnTheBrokersVolume() throws IOException {
+  void embeddedZooKeeperStoresItsDataOnMountedKafkaVolume() throws IOException {
     String image = "CASTELLAN_DATA_DIR=/var/lib/castellan\n";
     assertHas("dataDir=/var/lib/castellan/zookeeper", container.zooKeeper(image));
 
@@ -133,7 +133,7 @@ class ContainerVolumesTest {
   }
 
   @Test
-  void embeddedZooKeeperStoresNoDataInExistingLogDirOfAnotherCluster() throws IOException {
+  void embeddedZooKeeperAvoidsVolumeWithExistingKafkaData() throws IOException {
     container.mount("/var/lib/kafka/data");
     container.write("/var/lib/kafka/data/meta.properties", "");
 
@@ -144,7 +144,7 @@ class ContainerVolumesTest {
 
   @ParameterizedTest
   @CsvSource({"/data, .gitkeep", "/data /datalog, README"})
-  void placeholderFileDoesNotHideZooKeeperVolume(String mountPoints, String file)
+  void usesZooKeeperVolumeThatContainsOnlyGitkeepOrReadme(String mountPoints, String file)
       throws IOException {
     container.mount(mountPoints.split(" ", -1));
     container.write("/data/" + file, "");

@@ -40,7 +40,8 @@ class EnvironmentConfigTest {
         "ZOO_MY_ID=1 CASTELLAN_CONSOLE_LISTENER=:8048 | true | false",
         "ALLOW_ANONYMOUS_LOGIN=yes | true | false"
       })
-  void variablesDecideWhichServersRun(String variables, boolean zooKeeper, boolean broker) {
+  void environmentVariablesSelectZooKeeperOrBrokerOrBoth(
+      String variables, boolean zooKeeper, boolean broker) {
     EnvironmentConfig config = container.read(variables.replace(' ', '\n'));
 
     assertEquals(
@@ -48,7 +49,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void kubernetesServiceLinksChangeNothing() {
+  void ignoresEnvironmentVariablesThatKubernetesInjectsForServices() {
     String links =
         """
         KAFKA_PORT=tcp://10.0.0.1:9092
@@ -67,7 +68,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void brokerWithoutEnvironmentVariablesUsesItsOwnZooKeeperChroot() throws IOException {
+  void zooKeeperChrootDefaultsToCastellanIfNoVariablesAreSet() throws IOException {
     assertHas("zookeeper.connect=localhost:2181/castellan", container.broker(""));
     assertHas("zookeeper.connect=localhost:2181", container.broker("KAFKA_NUM_PARTITIONS=3"));
     Path marker = container.path("/default/kafka/.castellan_chroot");
@@ -82,7 +83,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void implicitZooKeeperOfSecuredBrokerListensOnlyOnLoopback() {
+  void embeddedZooKeeperBindsToLoopbackIfBrokerUsesSasl() {
     assertNull(container.zooKeeper("KAFKA_LISTENERS=PLAINTEXT://:9092").get("clientPortAddress"));
     assertHas(
         "clientPortAddress=127.0.0.1",
@@ -137,7 +138,7 @@ class EnvironmentConfigTest {
   }
 
   @Test
-  void unknownSecurityFeatureMayBeSwitchedOffButNotOn() {
+  void unknownSecurityVariableIsRejectedUnlessSetToFalse() {
     assertEquals(1, container.read("KAFKA_ZOOKEEPER_SASL_ENABLED=false").warnings().size());
     assertTrue(container.error("KAFKA_ZOOKEEPER_SASL_ENABLED=true").contains("security setting"));
   }

@@ -31,7 +31,9 @@ public record FakeContainer(Path root) {
     assertEquals(expected, actual);
   }
 
-  /** Returns where a path of the container is on this machine. */
+  /**
+   * Maps a path inside the simulated container to the real path in the test's temporary directory.
+   */
   public Path path(String absolute) {
     return root.resolve(absolute.substring(1));
   }
@@ -52,7 +54,7 @@ public record FakeContainer(Path root) {
     return Files.writeString(path(absolute), text);
   }
 
-  /** Returns the system properties that the launcher passes. */
+  /** Returns the system properties that Castellan's start script would pass to the JVM. */
   public Map<String, String> systemProperties() {
     return Map.of("castellan.default.data.dir", path("/default").toString());
   }

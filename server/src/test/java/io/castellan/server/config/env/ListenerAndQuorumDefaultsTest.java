@@ -22,7 +22,7 @@ class ListenerAndQuorumDefaultsTest {
 
   @ParameterizedTest
   @CsvSource({"broker, PLAINTEXT://:9092", "controller, CONTROLLER://:9093"})
-  void bitnamiNodeWithOneRoleGetsOnlyThatRolesListener(String role, String listeners) {
+  void bitnamiDefaultListenersDependOnProcessRoles(String role, String listeners) {
     assertHas(
         "listeners=" + listeners,
         container.broker(
@@ -30,7 +30,7 @@ class ListenerAndQuorumDefaultsTest {
   }
 
   @Test
-  void storageFormatArgsSetQuorumVotersAndUnsupportedArgsAreRejected() {
+  void initialControllersFormatArgumentSetsQuorumVoters() {
     String start = "KAFKA_PROCESS_ROLES=controller\nSTORAGE_FORMAT_ARGS=";
 
     assertHas(
@@ -41,7 +41,7 @@ class ListenerAndQuorumDefaultsTest {
   }
 
   @Test
-  void implicitZooKeeperOfLoopbackBrokerListensOnlyOnLoopback() {
+  void embeddedZooKeeperBindsToLoopbackIfBrokerBindsToLoopback() {
     assertHas(
         "clientPortAddress=127.0.0.1",
         container.zooKeeper("KAFKA_LISTENERS=PLAINTEXT://localhost:9092"));

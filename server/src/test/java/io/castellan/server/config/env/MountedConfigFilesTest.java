@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Config files that a compose file mounts at another image's paths. */
+/**
+ * Tests that config files are read when they are mounted at the paths that other Kafka and
+ * ZooKeeper Docker images use.
+ */
 class MountedConfigFilesTest {
   private final FakeContainer container;
 
@@ -28,7 +31,7 @@ class MountedConfigFilesTest {
   }
 
   @Test
-  void zooCfgMountedForWurstmeisterImageIsRead() throws IOException {
+  void readsZooCfgMountedAtPathUsedByWurstmeisterDockerImage() throws IOException {
     container.write("/opt/zookeeper-3.4.13/conf/zoo.cfg", "sessionRequireClientSASLAuth=true\n");
 
     assertHas("sessionRequireClientSASLAuth=true", container.zooKeeper(""));
@@ -36,7 +39,7 @@ class MountedConfigFilesTest {
   }
 
   @Test
-  void mountedJavaEnvCausesWarningOrErrorIfItHasSecurityOptions() throws IOException {
+  void mountedJavaEnvFileIsRejectedOnlyIfItHasSecurityOptions() throws IOException {
     String jaas = "SERVER_JVMFLAGS=-Djava.security.auth.login.config=/conf/jaas.conf\n";
     container.write("/conf/java.env", "JVMFLAGS=-Xmx1g\n#" + jaas);
     assertTrue(container.read("ZOO_MY_ID=1").warnings().get(0).contains("java.env: ignored"));

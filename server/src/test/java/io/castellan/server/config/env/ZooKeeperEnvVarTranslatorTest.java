@@ -51,7 +51,7 @@ class ZooKeeperEnvVarTranslatorTest {
   }
 
   @Test
-  void confluentSecureClientPortAloneOpensNoPlaintextPort() {
+  void confluentSecureClientPortDisablesDefaultPlaintextPort() {
     Map<String, String> config =
         container.zooKeeper(
             """

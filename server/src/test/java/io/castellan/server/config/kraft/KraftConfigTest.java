@@ -44,7 +44,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void translatesKafka4SampleConfigAndLeavesDataDirectoryEmpty() throws IOException {
+  void acceptsKafka4SampleConfigWithoutWritingFiles() throws IOException {
     entries.remove("controller.quorum.voters");
     entries.put("controller.quorum.bootstrap.servers", "localhost:9093");
     entries.put("advertised.listeners", "PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093");
@@ -134,13 +134,13 @@ class KraftConfigTest {
           zookeeper.metadata.migration.enable | true                                  | no KRaft metadata log
           cluster.id                          | two words                             | not a valid cluster id
           """)
-  void rejectsAnInvalidKey(String key, String value, String message) {
+  void rejectsInvalidKraftConfigValues(String key, String value, String message) {
     entries.put(key, value);
     assertRejected(message);
   }
 
   @Test
-  void unformattedControllerIsRejectedIfBootstrapServersListAnotherController() {
+  void newControllerCannotJoinExistingQuorumThroughBootstrapServers() {
     entries.remove("controller.quorum.voters");
     entries.put("controller.quorum.bootstrap.servers", "127.0.0.1:9093");
     assertTrue(KraftConfig.of(entries).isOnlyController());
@@ -152,7 +152,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void votersWithAnAuthorizerMustBeAbleToAuthenticateAsSuperUsers() {
+  void authorizerRequiresAuthenticationOnControllerListenerOfMultiNodeQuorum() {
     entries.put("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer");
     entries.put("super.users", "User:admin");
     assertEquals(
@@ -167,7 +167,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void clusterIdVariableMustMatchTheData() throws IOException {
+  void clusterIdVariableMustMatchMetaProperties() throws IOException {
     assertEquals("abc", withClusterIdVariable("abc").clusterId());
     write("meta.properties", OWN_META);
     assertEquals("abc", withClusterIdVariable("").clusterId());
@@ -175,7 +175,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void refusesDirectoriesOfApacheKafkaInBothModes() throws IOException {
+  void rejectsLogDirWrittenByApacheKafkaInKraftMode() throws IOException {
     write("meta.properties", "version=1\nnode.id=1\ncluster.id=abc\n");
     assertRejected("was formatted by Apache Kafka's kafka-storage.sh");
 
@@ -192,7 +192,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void refusesToSwitchADirectoryBetweenZooKeeperModeAndKraftStyle() throws IOException {
+  void rejectsSwitchingLogDirBetweenZooKeeperAndKraftConfigs() throws IOException {
     write("events-0/00000000000000000000.log", "");
     assertRejected("has partitions but no meta.properties");
 
@@ -206,7 +206,7 @@ class KraftConfigTest {
   }
 
   @Test
-  void refusesLogDirWithWrongNodeIdChangedVotersOrMissingClusterMetadata() throws IOException {
+  void rejectsLogDirWhoseMetaPropertiesDoNotMatchNode() throws IOException {
     write("meta.properties", OWN_META.replace("node.id=1", "node.id=7"));
     assertRejected("belongs to node 7");
 

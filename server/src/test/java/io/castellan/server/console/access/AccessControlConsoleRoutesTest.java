@@ -116,7 +116,7 @@ class AccessControlConsoleRoutesTest {
   }
 
   @Test
-  void quotasAreSetAndRemovedForNamesAndDefaults() throws Exception {
+  void setsAndRemovesQuotasForNamedAndDefaultEntities() throws Exception {
     api.api(
             "PUT",
             "/access/quotas",
@@ -166,7 +166,7 @@ class AccessControlConsoleRoutesTest {
   }
 
   @Test
-  void invalidInputIsRefusedWithTheReason() {
+  void invalidAclUserOrQuotaRequestReturnsHttp400WithReason() {
     api.api(
             "POST",
             "/access/acls",

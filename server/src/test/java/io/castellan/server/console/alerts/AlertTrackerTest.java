@@ -24,7 +24,7 @@ class AlertTrackerTest {
   private boolean wasChecked = true;
 
   @Test
-  void alertFiresOnceAfterTheHoldTimeAndResolvesOnce() {
+  void alertFiresOnceAfterConfiguredDelayAndResolvesOnce() {
     assertEquals(List.of(), update(0, DOWN));
     assertEquals(List.of(), update(59, DOWN));
     assertEquals(List.of("firing broker_down:3"), update(60, DOWN));
@@ -43,7 +43,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void alertDoesNotResolveWhileItsCheckCannotRun() {
+  void alertKeepsFiringWhileClusterStateCannotBeChecked() {
     update(0, DOWN);
     update(60, DOWN);
 
@@ -54,7 +54,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void consoleThatIsNotTheSenderTracksAlertsSilently() {
+  void consoleSendsNoAlertsIfAnotherConsoleSendsThem() {
     isSender = false;
     update(0, DOWN);
 
@@ -64,7 +64,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void consoleThatBecomesAlertSenderSendsFiringAndResolvedNotifications() {
+  void consoleThatTakesOverAlertingReportsAlreadyFiringAlert() {
     isSender = false;
     update(0, DOWN);
     update(60, DOWN);
@@ -91,7 +91,7 @@ class AlertTrackerTest {
   }
 
   @Test
-  void respondingBrokerWithLowestIdSendsAlertsAndAllSendIfNoneResponds() {
+  void reachableBrokerWithLowestIdSendsAlerts() {
     List<BrokerHealth> brokers =
         List.of(broker(1, Status.UNREACHABLE), broker(2, Status.UP), broker(3, Status.UP));
 

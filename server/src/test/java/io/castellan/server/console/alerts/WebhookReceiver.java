@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A loopback HTTP server that records the requests to a webhook. */
 public final class WebhookReceiver implements AutoCloseable {
-  /** The part of the URL that must never be logged or shown. */
+  /** The secret path of the webhook URL, which must never be logged or displayed. */
   public static final String SECRET_PATH = "/hook/s3cr3t";
 
   /** A special status value that makes this server leave a request without a response. */
@@ -39,12 +39,15 @@ public final class WebhookReceiver implements AutoCloseable {
     return "http://127.0.0.1:" + server.getAddress().getPort() + SECRET_PATH;
   }
 
-  /** Sets the statuses of the next responses. Later ones are 200. */
+  /**
+   * Sets the HTTP status codes of this test server's next responses. After those, it responds with
+   * 200.
+   */
   void respondWith(List<Integer> next) {
     statuses.addAll(next);
   }
 
-  /** Waits for the next request. */
+  /** Waits for the next HTTP request that this test webhook server receives. */
   public Request take() throws InterruptedException {
     return requests.take();
   }

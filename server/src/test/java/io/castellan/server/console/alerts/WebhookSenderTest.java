@@ -32,7 +32,7 @@ class WebhookSenderTest {
   }
 
   @Test
-  void groupIdCannotMentionOrLinkInSlack() throws Exception {
+  void escapesSlackMarkupInConsumerGroupId() throws Exception {
     try (WebhookSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("<!channel> & \"all\""));
 
@@ -93,7 +93,7 @@ class WebhookSenderTest {
   }
 
   @Test
-  void stuckReceiverFillsTheQueueWithoutBlockingTheCaller() throws Exception {
+  void dropsNotificationsInsteadOfBlockingWhenWebhookHangs() throws Exception {
     receiver.respondWith(List.of(WebhookReceiver.NO_RESPONSE));
     try (WebhookSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("stuck"));

@@ -90,7 +90,7 @@ class BrokerConsoleRoutesTest {
   }
 
   @Test
-  void listShowsReplicasLeadersAndLogDirectories() throws Exception {
+  void brokerListShowsReplicaCountsLeaderCountsAndLogDirs() throws Exception {
     create("listed", Map.of(0, List.of(1, 2), 1, List.of(1, 2)));
 
     JsonNode list = console.api("/brokers");
@@ -105,7 +105,7 @@ class BrokerConsoleRoutesTest {
   }
 
   @Test
-  void stoppedBrokerIsShownAsDownAndLeadsAgainAfterAnElection() throws Exception {
+  void restartedBrokerRegainsLeadershipAfterPreferredLeaderElection() throws Exception {
     create("failover", Map.of(0, List.of(2, 1)));
 
     secondBroker.close();
@@ -124,7 +124,7 @@ class BrokerConsoleRoutesTest {
   }
 
   @Test
-  void configIsChangedWithoutShowingSecrets() throws Exception {
+  void updatesBrokerConfigWithoutDisplayingPasswords() throws Exception {
     String secretKey = "listener.name.client.ssl.key.password";
     console
         .api("PUT", "/brokers/2/configs/log.cleaner.backoff.ms", Map.of("value", "1234"))
@@ -156,7 +156,8 @@ class BrokerConsoleRoutesTest {
     int row = clients.findValuesAsText("name").indexOf("apache-kafka-java");
     assertTrue(clients.findValuesAsText("version").get(row).matches("\\d+\\.\\d+\\.\\d+"));
     console.get("/brokers/2/clients").expect(200).expectText("castellan-console");
-    console.get("/brokers").expect(200); // Repeats the ApiVersions request to broker 1.
+    // Loading this page makes the console send another ApiVersions request to broker 1.
+    console.get("/brokers").expect(200);
     console.get("/brokers/1/clients").expectText("castellan-console");
   }
 
@@ -229,7 +230,7 @@ class BrokerConsoleRoutesTest {
   }
 
   @Test
-  void planIsRefusedAfterTheAssignmentHasChanged() throws Exception {
+  void rejectsReassignmentPlanIfReplicasMovedSinceItWasComputed() throws Exception {
     create("stale", Map.of(0, List.of(1), 1, List.of(1)));
     JsonNode planId = console.api(REASSIGNMENTS + "/plan?drain=1").get("planId");
     admin

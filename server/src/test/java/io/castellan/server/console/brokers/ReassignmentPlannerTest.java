@@ -55,7 +55,7 @@ class ReassignmentPlannerTest {
   }
 
   @Test
-  void balanceUsesAsManyRacksAsPossibleAndEvensOutEachRack() {
+  void balancingSpreadsReplicasEvenlyAcrossAndWithinRacks() {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       int racks = 2 + random.nextInt(3);
@@ -76,7 +76,7 @@ class ReassignmentPlannerTest {
   }
 
   @Test
-  void drainMovesOnlyTheDrainedReplicasAndLosesNoRack() {
+  void drainingBrokerMovesOnlyItsReplicasAndPreservesRackSpread() {
     for (int seed = 0; seed < SEEDS; seed++) {
       Random random = new Random(seed);
       List<Broker> brokers = brokers(6 + random.nextInt(5), 3);
@@ -146,7 +146,9 @@ class ReassignmentPlannerTest {
     return replicas.stream().map(id -> id % racks).distinct().count();
   }
 
-  /** Places each partition on a random prefix of the brokers, so low ids get more replicas. */
+  /**
+   * Generates an unbalanced replica assignment, in which brokers with low ids get more replicas.
+   */
   private static Map<PartitionId, List<Integer>> skewedAssignment(
       Random random, List<Broker> brokers, int minFactor, int maxFactor) {
     Map<PartitionId, List<Integer>> assignment = new HashMap<>();
@@ -163,7 +165,10 @@ class ReassignmentPlannerTest {
     return assignment;
   }
 
-  /** Returns the new assignment, and fails if a move changes the replication factor. */
+  /**
+   * Applies the planned moves to a replica assignment and returns the result. Fails the test if a
+   * move changes a replication factor.
+   */
   private static Map<PartitionId, List<Integer>> apply(
       Map<PartitionId, List<Integer>> before, List<Move> moves) {
     Map<PartitionId, List<Integer>> after = new HashMap<>(before);
