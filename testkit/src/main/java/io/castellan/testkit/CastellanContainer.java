@@ -29,12 +29,15 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
   private static final String START_SCRIPT = "/tmp/testcontainers_start.sh";
   private static final String LAST_LINE = "exec /etc/kafka/docker/run";
 
-  /** Creates a container of an image such as {@code castellan:0.1.0}. */
+  /**
+   * Creates a Testcontainers container that runs the named Docker image, such as {@code
+   * castellan:0.1.0}.
+   */
   public CastellanContainer(String image) {
     this(DockerImageName.parse(image));
   }
 
-  /** Creates a container of an image. */
+  /** Creates a Testcontainers container that runs the given Castellan Docker image. */
   @SuppressWarnings("this-escape")
   public CastellanContainer(DockerImageName image) {
     super(image);
@@ -51,8 +54,9 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
         .forEach(
             (key, value) ->
                 addEnv("KAFKA_" + key.replace('.', '_').toUpperCase(Locale.ROOT), value));
-    // The broker advertises the mapped port, which is known only once the container is running. The
-    // command therefore waits until the whole start script has been copied.
+    // The broker must advertise its mapped host port, which is known only once the container is
+    // running. The container therefore waits until a start script with that port has been copied
+    // into it.
     setCommand(
         "sh",
         "-c",
@@ -73,7 +77,8 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
 
   @Override
   protected void containerIsStarting(InspectContainerResponse container) {
-    // Ignore the first network alias, which Testcontainers generates rather than the user.
+    // Ignore the container's first network alias, because Testcontainers generates it. Only the
+    // later aliases were set by the user.
     List<String> aliases = getNetworkAliases();
     String networkHost =
         aliases.size() > 1 ? aliases.get(aliases.size() - 1) : container.getConfig().getHostName();

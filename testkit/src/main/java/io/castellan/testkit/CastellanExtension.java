@@ -45,12 +45,12 @@ public final class CastellanExtension
     this(EmbeddedCastellan.builder());
   }
 
-  /** Creates an extension that runs what the builder describes. */
+  /** Creates a JUnit extension that runs a cluster configured by the given builder. */
   public CastellanExtension(EmbeddedCastellan.Builder builder) {
     this.builder = builder;
   }
 
-  /** Returns the cluster, and starts it if JUnit has not done so yet. */
+  /** Returns the embedded cluster, starting it first if it is not running yet. */
   public synchronized EmbeddedCastellan cluster() {
     if (cluster == null) {
       cluster = builder.start();

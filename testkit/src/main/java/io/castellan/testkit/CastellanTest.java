@@ -46,6 +46,9 @@ public @interface CastellanTest {
   /** Entries of server.properties, each as {@code key=value}. */
   String[] brokerConfig() default {};
 
-  /** Entries of zoo.cfg or ZooKeeper's system properties, each as {@code key=value}. */
+  /**
+   * ZooKeeper config overrides, each as {@code key=value}. A key is either a zoo.cfg key or a
+   * ZooKeeper system property.
+   */
   String[] zooKeeperConfig() default {};
 }

@@ -65,7 +65,10 @@ final class CastellanTestExtension
     return owner.getStore(NAMESPACE).get(owner.getUniqueId(), JUnitClusterResource.class);
   }
 
-  /** Returns the context of the innermost method or class that has the annotation. */
+  /**
+   * Returns the JUnit context of the innermost test method or class that is annotated with {@link
+   * CastellanTest}.
+   */
   private static ExtensionContext annotatedContext(ExtensionContext context) {
     return AnnotationSupport.isAnnotated(context.getElement(), CastellanTest.class)
         ? context

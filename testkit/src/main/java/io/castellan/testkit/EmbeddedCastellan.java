@@ -173,9 +173,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
   }
 
   /**
-   * Stops all nodes and deletes their data. Does nothing if the cluster is closed.
+   * Stops all nodes and deletes their data. Does nothing if the cluster is already closed.
    *
-   * @throws IllegalStateException after cleaning up, if a node's failure has not been thrown yet
+   * @throws IllegalStateException if a node has failed and no earlier call reported that failure;
+   *     the cleanup still completes
    */
   @Override
   public synchronized void close() {
@@ -234,7 +235,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
     awaitReady();
   }
 
-  /** Waits until all running nodes serve clients, unless they are too few for a quorum. */
+  /**
+   * Waits until all running nodes serve clients. Returns at once if too few nodes are running to
+   * form a ZooKeeper quorum.
+   */
   void awaitReady() {
     if (!hasQuorum()) {
       return;

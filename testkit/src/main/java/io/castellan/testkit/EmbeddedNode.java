@@ -23,16 +23,16 @@ public final class EmbeddedNode {
   private final EmbeddedNodeConfig config;
 
   /**
-   * The node's current run, or null while the node is stopped. Written while holding the cluster's
-   * monitor.
+   * The node's running server and its startup state, or null while the node is stopped. Written
+   * only while synchronized on the cluster.
    */
   private volatile @Nullable Run run;
 
   /**
-   * One run of the node, from start to stop. The server starts on its own thread, because its
-   * broker blocks until enough other nodes have started to form a ZooKeeper quorum.
+   * An embedded server from one start until it stops. The server starts on its own thread, because
+   * broker startup blocks until enough other nodes are up to form a ZooKeeper quorum.
    *
-   * @param started completes with null, or with the reason why the node did not start
+   * @param started completes with null on success, or with the exception that prevented the start
    */
   private record Run(
       ServerHandle server, Thread starter, CompletableFuture<@Nullable Throwable> started) {
@@ -118,9 +118,9 @@ public final class EmbeddedNode {
   }
 
   /**
-   * Starts the node on its previous ports and data, unless it is running. Returns when every
-   * running node serves clients. If too few nodes are running for a ZooKeeper quorum, it does not
-   * wait: the start that restores the quorum waits for them all.
+   * Starts the node with its previous ports and data, unless it is already running. Then waits
+   * until every running node serves clients. It does not wait if too few nodes are running for a
+   * ZooKeeper quorum.
    *
    * @throws IllegalStateException if the node cannot start, or the cluster is closed
    */
@@ -203,7 +203,10 @@ public final class EmbeddedNode {
         cause);
   }
 
-  /** Returns the server once its start has succeeded, or else null. */
+  /**
+   * Returns this node's running server, or null if the node is stopped, is still starting or has
+   * failed.
+   */
   @Nullable ServerHandle startedServer() {
     Run current = run;
     return current != null && current.started().isDone() && current.failure() == null

@@ -17,7 +17,7 @@ final class FreePorts {
   private static final int END = 32_000;
   private static final int ATTEMPTS = 1_000;
 
-  /** The ports of all clusters in this JVM, including those of stopped nodes. */
+  /** The ports reserved by all test clusters in this JVM. A stopped node's ports stay reserved. */
   private static final Set<Integer> RESERVED = ConcurrentHashMap.newKeySet();
 
   private final List<Integer> taken = new ArrayList<>();

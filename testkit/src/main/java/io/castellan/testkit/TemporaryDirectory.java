@@ -8,7 +8,10 @@ import java.nio.file.Path;
 import java.util.Comparator;
 import java.util.stream.Stream;
 
-/** A cluster's directory, which is deleted on close, or else when the JVM exits. */
+/**
+ * The temporary directory of a test cluster. It is deleted when the cluster is closed, or at the
+ * latest when the JVM exits.
+ */
 final class TemporaryDirectory {
   private final Path path;
   private final Thread shutdownHook;
@@ -32,9 +35,9 @@ final class TemporaryDirectory {
   }
 
   /**
-   * Marks the files for deletion after all shutdown hooks have finished. The servers keep running
-   * until then, because another hook, such as Spring's, may still be closing clients that are
-   * connected to them.
+   * Marks the files for deletion at JVM exit, which happens after all shutdown hooks have finished.
+   * The servers must keep running until then, because another shutdown hook, such as Spring's, may
+   * still be closing their clients.
    */
   private static void deleteOnExit(File file) {
     file.deleteOnExit();
@@ -50,8 +53,8 @@ final class TemporaryDirectory {
     try {
       Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException jvmIsExiting) {
-      // The hook can no longer be removed. It only marks these same files for deletion, so it may
-      // run.
+      // The JVM is exiting, so the shutdown hook can no longer be removed. That is harmless,
+      // because the hook only marks this directory's files for deletion.
     }
     if (!Files.exists(path)) {
       return;

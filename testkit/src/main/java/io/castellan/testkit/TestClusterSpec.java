@@ -34,7 +34,10 @@ record TestClusterSpec(
   private static final Pattern ZOOKEEPER_PROPERTY =
       Pattern.compile("(java|jute|znode\\.container)\\..*|readonlymode\\.enabled|.*\\.nodelay");
 
-  /** Chooses the ports, creates each node's directory and returns the configs. */
+  /**
+   * Chooses free ports, creates a directory for each node of the test cluster, and returns each
+   * node's config.
+   */
   List<EmbeddedNodeConfig> createNodes(Path root, FreePorts ports) throws IOException {
     List<Integer> clientPorts = new ArrayList<>();
     Map<String, String> members = new HashMap<>();
@@ -93,7 +96,8 @@ record TestClusterSpec(
   }
 
   /**
-   * Replaces port 0 in a value of {@code listeners} by a free port, which a restart can use again.
+   * Replaces each port 0 in the {@code listeners} config with a specific free port, so that the
+   * broker keeps its ports across restarts.
    *
    * @param addresses receives the address at which clients reach each listener
    */
@@ -134,16 +138,20 @@ record TestClusterSpec(
     }
     defaults.put("maxClientCnxns", "0");
     defaults.put("4lw.commands.whitelist", "*");
-    // Killing a node leaves the page cache intact, so no acknowledged write is lost without fsync.
+    // Disable fsync. This is safe in tests, because killing a node leaves the page cache intact and
+    // so loses no acknowledged write.
     defaults.put("forceSync", "no");
     defaults.put("preAllocSize", "1024");
     return defaults;
   }
 
-  /** Returns the broker keys that make consumer groups and transactions start without delay. */
+  /**
+   * Returns the broker config that lets consumer groups and transactions start without delay in a
+   * test cluster.
+   */
   static Map<String, String> coordinatorDefaults(int nodes) {
-    // The internal topics are created on first use. With two replicas they survive the loss of a
-    // node, and can also be created while one of three nodes is down.
+    // Give the internal topics at most two replicas. They then survive the loss of one node. They
+    // can also be created on first use while one of three nodes is down.
     String replicas = Integer.toString(Math.min(2, nodes));
     Map<String, String> defaults = new HashMap<>();
     defaults.put("default.replication.factor", replicas);

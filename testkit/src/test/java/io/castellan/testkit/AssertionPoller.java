@@ -7,7 +7,10 @@ import org.junit.jupiter.api.function.Executable;
 final class AssertionPoller {
   private AssertionPoller() {}
 
-  /** Repeats an assertion until it holds, and throws its failure after the timeout. */
+  /**
+   * Retries an assertion until it passes. If it still fails when the timeout expires, throws its
+   * last AssertionError.
+   */
   static void eventually(int timeoutSeconds, Executable assertion) throws Throwable {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(timeoutSeconds);
     while (true) {

@@ -40,7 +40,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void dataSurvivesStopAndKillButOnlyStopWritesCleanShutdownMarker() throws Exception {
+  void embeddedNodeKeepsRecordsAfterCleanStopAndAfterKill() throws Exception {
     try (EmbeddedCastellan castellan = EmbeddedCastellan.builder().topic("orders", 1).start()) {
       EmbeddedNode node = castellan.node(1);
       String servers = castellan.bootstrapServers();
@@ -84,7 +84,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void killLeavesTheBrokerSessionToExpireButStopClosesIt() throws Exception {
+  void stoppedBrokerDeregistersFromZooKeeperButKilledBrokerDoesNot() throws Exception {
     try (EmbeddedCastellan cluster =
         EmbeddedCastellan.builder()
             .nodes(3)
@@ -108,7 +108,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void zooKeeperRunsAloneWithItsOwnSystemProperties() throws Exception {
+  void embeddedZooKeeperAppliesConfigWithoutSettingJvmSystemProperties() throws Exception {
     try (EmbeddedCastellan castellan =
             EmbeddedCastellan.builder()
                 .zooKeeperOnly()
@@ -156,7 +156,7 @@ class EmbeddedCastellanTest {
   }
 
   @Test
-  void diskFailureStopsTheNodeAndIsReportedToTheTestOnlyOnce() throws Exception {
+  void diskFailureStopsEmbeddedNodeAndIsThrownOnlyOnce() throws Exception {
     try (EmbeddedCastellan castellan = EmbeddedCastellan.start()) {
       Path logs = castellan.node(1).directory().resolve("kafka");
       Files.move(logs, logs.resolveSibling("gone"));

@@ -26,7 +26,8 @@ import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /**
- * Runs sample test classes in a nested JUnit launcher, and checks which clusters they were given.
+ * Tests the JUnit extension by running sample test classes in a nested JUnit launcher. It checks
+ * which tests share an embedded cluster and which get their own.
  */
 class JUnitExtensionTest {
   private static final String LAUNCHED = "castellan.testkit.sample";
@@ -76,7 +77,7 @@ class JUnitExtensionTest {
         new CastellanExtension(EmbeddedCastellan.builder().zooKeeperOnly());
 
     @RepeatedTest(2)
-    void injectedParameterIsTheClusterOfTheStaticExtension(EmbeddedCastellan injected) {
+    void testParameterReceivesClusterOfRegisteredExtension(EmbeddedCastellan injected) {
       assertSame(castellan.cluster(), injected);
       seen.add(injected);
     }
@@ -98,7 +99,8 @@ class JUnitExtensionTest {
   @CastellanTest
   static class FailingDisk {
     @Test
-    void makesLogDirUnusableAndWaitsForTheNodeToStop(EmbeddedCastellan castellan) throws Throwable {
+    void nodeStopsWhenItsOnlyKafkaLogDirBecomesUnusable(EmbeddedCastellan castellan)
+        throws Throwable {
       EmbeddedNode node = castellan.node(1);
       Path logs = node.directory().resolve("kafka");
       Files.move(logs, logs.resolveSibling("gone"));
@@ -109,17 +111,17 @@ class JUnitExtensionTest {
   }
 
   @Test
-  void innermostAnnotationOwnsTheCluster() {
+  void annotatedClassAndAnnotatedMethodGetSeparateClusters() {
     assertPassesWith(Annotated.class, 2);
   }
 
   @Test
-  void staticFieldHasOneClusterForTheClass() {
+  void extensionInStaticFieldSharesOneClusterAcrossTests() {
     assertPassesWith(StaticField.class, 1);
   }
 
   @Test
-  void instanceFieldHasOneClusterForEachTest() {
+  void extensionInInstanceFieldStartsNewClusterForEachTest() {
     assertPassesWith(InstanceField.class, 2);
   }
 

@@ -18,7 +18,10 @@ import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.ZooKeeper;
 
-/** Apache's clients, used as a project's tests would use them. */
+/**
+ * Test helpers that use Apache's Kafka and ZooKeeper clients in the way that an application's own
+ * tests would.
+ */
 final class KafkaTestClients {
   private KafkaTestClients() {}
 

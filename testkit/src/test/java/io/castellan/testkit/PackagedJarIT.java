@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 @CastellanTest(topics = "orders")
 class PackagedJarIT {
   @Test
-  void applicationSeesNoneOfTheServersClassesOrServices() {
+  void embeddedServerClassesAreHiddenFromApplicationClassLoader() {
     for (String name :
         List.of("io.castellan.server.Node", "io.netty.buffer.ByteBuf", "kotlin.Unit")) {
       assertThrows(ClassNotFoundException.class, () -> Class.forName(name));
@@ -39,7 +39,8 @@ class PackagedJarIT {
   }
 
   @Test
-  void brokerExposesNoneOfTheApplicationsLoggers(EmbeddedCastellan castellan) throws Exception {
+  void embeddedBrokerDoesNotListHostApplicationLoggersInDescribeConfigs(EmbeddedCastellan castellan)
+      throws Exception {
     ConfigResource loggers = new ConfigResource(ConfigResource.Type.BROKER_LOGGER, "1");
     try (Admin admin = KafkaTestClients.admin(castellan.bootstrapServers())) {
       assertEquals(

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.xerial.snappy.Snappy;
 
-/** Starts and stops servers in a JVM of its own, where no other test opens threads or files. */
+/**
+ * Tests that repeatedly starting and stopping embedded servers leaks no resources. It runs in its
+ * own JVM, so that other tests' threads and open files are not counted.
+ */
 class ResourceLeakTest {
   private static final int CYCLES = 50;
 
@@ -37,7 +40,7 @@ class ResourceLeakTest {
   private static final long MAX_DIRECT_GROWTH_BYTES = 8 << 20;
 
   @Test
-  void fiftyStartStopCyclesLeakNothing(@TempDir Path directory) throws Exception {
+  void fiftyServerRestartsLeakNoThreadsFilesOrMemory(@TempDir Path directory) throws Exception {
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
     Path output = directory.resolve("output");
     Process process =
@@ -69,7 +72,8 @@ class ResourceLeakTest {
     // library that stays on disk until the JVM exits, which would look like a leak.
     int unused = Snappy.maxCompressedLength(0);
     Set<Path> files = temporaryFiles();
-    // The first cycles load classes, open the jars and fill the buffer pools.
+    // Warm up with a few start-stop cycles before measuring, so that class loading, open jars and
+    // buffer pools do not look like leaks.
     for (int number : List.of(0, 1, 10)) {
       cycle(number);
     }
@@ -81,7 +85,8 @@ class ResourceLeakTest {
       cycle(i);
     }
 
-    // Descriptors are counted before a garbage collection can close any that were leaked.
+    // Count the open file descriptors first, because a garbage collection could close leaked ones
+    // and hide the leak.
     assertTrue(openDescriptors() <= descriptors, descriptors + " -> " + openDescriptors());
     AssertionPoller.eventually(
         5,
@@ -92,7 +97,8 @@ class ResourceLeakTest {
         });
     assertEquals(files, temporaryFiles());
     assertEquals(mbeans, mbeans());
-    System.getProperties().remove("user.timezone"); // The JDK sets this property lazily.
+    // Ignore user.timezone, because the JDK sets it on first use.
+    System.getProperties().remove("user.timezone");
     assertEquals(properties, Map.copyOf(System.getProperties()));
     AssertionPoller.eventually(
         5,

@@ -27,15 +27,14 @@ import java.util.stream.Stream;
  * Measures how a cold reader affects the latency of a consumer at the log end. A cold reader is a
  * consumer that reads an uncached log from the beginning at full speed.
  *
- * <p>A measuring client produces and consumes at the log end throughout. Each round first evicts
- * the log from the page cache. It then measures that client's latency for a few seconds without the
- * cold reader, and equally long with it. The report shows the medians over the rounds and the worst
- * round.
+ * <p>Each round evicts the log from the page cache. It then measures end-to-end latency for a few
+ * seconds without the cold reader, and for equally long with it. The report shows the medians over
+ * the rounds and the worst round.
  *
- * <p>The final rounds decide whether the benchmark meets its target. In them, the cold reader is
- * pinned to its own CPU, because in production it would run on another machine. In earlier rounds,
- * all processes share all CPUs. Their results say little about the server, because any disk read
- * can stall a virtual machine with a CPU quota for milliseconds.
+ * <p>In the early rounds, all processes share all CPUs. These results are noisy, because any disk
+ * read can stall a virtual machine with a CPU quota for milliseconds. In the final rounds, the cold
+ * reader is pinned to its own CPU, as if it ran on another machine. Only the final rounds are
+ * compared with the benchmark's target.
  */
 final class CatchUpReadInterferenceBenchmark {
   private static final String TOPIC = "cold";

@@ -61,7 +61,8 @@ final class Browser implements AutoCloseable {
                 "--window-size=1280,900",
                 "--user-data-dir=" + directory.resolve("profile"));
     if (System.getProperty("user.name").equals("root")) {
-      options.addArguments("--no-sandbox"); // Chromium does not start as root otherwise.
+      // Chromium refuses to start as root unless its sandbox is disabled.
+      options.addArguments("--no-sandbox");
     }
     options.setExperimentalOption(
         "prefs",
@@ -96,7 +97,10 @@ final class Browser implements AutoCloseable {
     return String.valueOf(driver.getCurrentUrl());
   }
 
-  /** Clicks the first visible link, button or summary with the given text or accessible name. */
+  /**
+   * Clicks the first visible link, button or {@code summary} element with the given text or
+   * accessible name.
+   */
   Browser click(String text) {
     return clickWithin("", text);
   }
@@ -230,8 +234,9 @@ final class Browser implements AutoCloseable {
   }
 
   /**
-   * Returns the script errors and content security policy violations since the last call. Error
-   * responses from the console are left out, because tests cause them on purpose.
+   * Returns the browser's JavaScript errors and content security policy violations since the last
+   * call. HTTP error responses from the web console are left out, because tests cause them on
+   * purpose.
    */
   List<String> takeScriptErrors() {
     List<String> errors = new ArrayList<>();

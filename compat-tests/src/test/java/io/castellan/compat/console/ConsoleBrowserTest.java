@@ -45,12 +45,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.openqa.selenium.Keys;
 
 /**
- * Does each of the console's tasks in a browser, and checks the result with Apache's clients. The
- * tests share one cluster, and each has its own topics, groups and znodes.
+ * Tests the web console in a browser, and verifies the effect of each action with Apache's clients.
+ * The tests share one cluster, but each uses its own topics, groups and znodes.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-@SuppressWarnings("NullAway.Init") // The static fields are set unless the whole class is skipped.
+// NullAway is suppressed because the static fields are always initialized before any test runs.
+@SuppressWarnings("NullAway.Init")
 class ConsoleBrowserTest {
   private static final String MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>";
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
@@ -243,7 +244,7 @@ class ConsoleBrowserTest {
   }
 
   @Test
-  void brokerShowsItsDirectoriesAndClientsAndChangesItsConfig() {
+  void brokerPageShowsLogDirsAndClientsAndAllowsConfigEdits() {
     open("/brokers").click("Broker 2").expect("node-2/kafka", "Online");
     browser.click("Clients").expect("castellan-console");
 
@@ -260,7 +261,7 @@ class ConsoleBrowserTest {
   }
 
   @Test
-  void proposedReassignmentRunsThrottledAndBalancesTheCluster() throws Exception {
+  void userBalancesReplicasWithThrottledReassignmentInWebConsole() throws Exception {
     createTopic(new NewTopic("skewed", Map.of(0, List.of(1), 1, List.of(1), 2, List.of(1))));
     for (int i = 0; i < 12; i++) {
       producer.send(new ProducerRecord<>("skewed", i % 3, null, "x".repeat(600_000))).get();
@@ -316,7 +317,7 @@ class ConsoleBrowserTest {
   }
 
   @Test
-  void znodeIsCreatedEditedProtectedAndDeleted() throws Exception {
+  void userCreatesEditsAndDeletesZnodeInWebConsole() throws Exception {
     ZooKeeper zooKeeper = new ZooKeeper(cluster.zooKeeperConnect(), 30_000, event -> {});
     try {
       open("/zookeeper")
@@ -407,7 +408,7 @@ class ConsoleBrowserTest {
 
   @Test
   @Order(Integer.MAX_VALUE)
-  void killedBrokerAppearsAsProblemAndRecovers() throws Exception {
+  void webConsoleReportsKilledBrokerAsDownUntilItRestarts() throws Exception {
     open("/").expect("3 of 3", "all in sync");
 
     cluster.kill(3);

@@ -18,14 +18,16 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Three processes, each with a ZooKeeper ensemble member, a broker with SASL and ACLs, and a
- * console. User {@code admin} is a super user and {@code guest} has no ACLs.
+ * A test cluster of three processes. Each runs a ZooKeeper server, a broker with SASL and ACLs
+ * enabled, and the web console. The user {@code admin} is a super user, and the user {@code guest}
+ * has no ACLs.
  */
 final class SecuredConsoleCluster implements AutoCloseable {
   static final List<Integer> IDS = List.of(1, 2, 3);
 
   private static final String ADMIN_LOGIN =
-      "org.apache.kafka.common.security.plain.PlainLoginModule required username=admin password=\"admin-secret\"";
+      "org.apache.kafka.common.security.plain.PlainLoginModule required username=admin"
+          + " password=\"admin-secret\"";
 
   private record Ports(int client, int quorum, int election, int kafka, int console) {}
 

@@ -11,9 +11,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The image, built from config/docker/Dockerfile once per test run and mounted by buildah.
+ * The Castellan container image, which is built from config/docker/Dockerfile once per test run and
+ * mounted with buildah.
  *
- * @param config the image's Docker configuration, with Entrypoint, Env, User and so on
+ * @param config the image's Docker configuration, such as Entrypoint, Env and User
  */
 record ContainerImage(Path root, YamlNode config) {
   private static final String BASE_PROPERTY = "castellan.image.base";
@@ -21,7 +22,10 @@ record ContainerImage(Path root, YamlNode config) {
 
   private static @Nullable ContainerImage instance;
 
-  /** Returns the image, or skips the test if this run or this machine cannot provide it. */
+  /**
+   * Returns the Castellan container image. Skips the test if container tests are not enabled or
+   * this machine cannot run them.
+   */
   static synchronized ContainerImage get() {
     assumeTrue(CompatibilityMatrix.isFull(), "Runs only in the full matrix");
     assumeTrue(

@@ -59,7 +59,7 @@ class ContainerImageScriptsTest {
           max                 | UNUSED=                                    | ''
           9223372036854771712 | UNUSED=                                    | ''
           """)
-  void heapFollowsTheMemoryLimitUnlessTheOperatorSetsIt(
+  void defaultHeapSizeIsDerivedFromContainerMemoryLimit(
       String limit, String variable, String expectedOptions) throws IOException {
     assertEquals(
         (expectedOptions + " -Dcastellan.readyFile=" + readyFile).strip() + " run --from-env",
@@ -75,7 +75,7 @@ class ContainerImageScriptsTest {
   }
 
   @Test
-  void readyLineForTestcontainersIsPrintedOnceTheBrokerServes() throws IOException {
+  void printsStartupLogLineThatTestcontainersWaitsFor() throws IOException {
     int port = PortAllocator.free();
     int zooKeeperPort = PortAllocator.free();
     Map<String, String> variables =
@@ -103,7 +103,7 @@ class ContainerImageScriptsTest {
   }
 
   @Test
-  void ensembleMemberWithoutAQuorumIsLiveButNotReady() throws IOException {
+  void serverWithoutQuorumPassesLivenessCheckButFailsReadinessCheck() throws IOException {
     StringBuilder servers = new StringBuilder();
     for (int id = 1; id <= 3; id++) {
       servers.append(

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Runs the image as {@code docker run} and the compose files do. */
+/**
+ * Tests the container image, started the way that {@code docker run} and the Docker Compose files
+ * would start it.
+ */
 class ContainerImageTest {
   private final ContainerImage image = ContainerImage.get();
   private final Path directory;
@@ -36,7 +39,7 @@ class ContainerImageTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"1000:1000", "54321:54321"})
-  void servesOnAReadOnlyRootAndKeepsItsDataAcrossSigterm(String user) throws Exception {
+  void containerWithReadOnlyRootFileSystemKeepsDataAcrossRestart(String user) throws Exception {
     ContainerSpec spec = new ContainerSpec(image, directory, "castellan");
     spec.user = user;
     spec.readOnlyRoot = true;
@@ -94,7 +97,7 @@ class ContainerImageTest {
   }
 
   @Test
-  void oneNodeComposeFileServesTheHostAndOtherContainers() throws Exception {
+  void singleNodeDockerComposeBrokerIsReachableFromHostAndContainers() throws Exception {
     composeUp("compose.yaml");
 
     Kcat.of(network, "localhost:9092").produce("first");
@@ -103,7 +106,7 @@ class ContainerImageTest {
   }
 
   @Test
-  void threeNodeComposeFileSurvivesTheLossOfANode() throws Exception {
+  void threeNodeDockerComposeClusterSurvivesLossOfOneNode() throws Exception {
     List<LinuxNamespaceContainer> nodes = composeUp("compose-cluster.yaml");
     Kcat client = Kcat.of(network, "localhost:9092,localhost:9093,localhost:9094");
     client.produce("first");

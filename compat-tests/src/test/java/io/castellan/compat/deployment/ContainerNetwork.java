@@ -13,9 +13,10 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * Network namespaces on a bridge, with no route to anything else. The bridge is in a namespace of
- * its own, which plays the container host or the Kubernetes node: clients run there, and ports are
- * published there. A shared hosts file takes the place of DNS.
+ * A simulated container network: Linux network namespaces that are connected by a bridge and have
+ * no route to the outside. The bridge has its own namespace, which acts as the container host or
+ * Kubernetes node. Clients run in that namespace, and container ports are published there. A shared
+ * hosts file replaces DNS.
  */
 final class ContainerNetwork implements AutoCloseable {
   static final String HOST_ADDRESS = "192.0.2.1";
@@ -54,7 +55,7 @@ final class ContainerNetwork implements AutoCloseable {
     return namespace;
   }
 
-  /** Cuts a namespace off, so that packets to its address are dropped. */
+  /** Disconnects a container's network namespace, so that packets to its address are dropped. */
   void detach(String namespace) {
     ip(namespace, "link set eth0 down");
   }
@@ -93,7 +94,7 @@ final class ContainerNetwork implements AutoCloseable {
     return hostsFile;
   }
 
-  /** Makes {@link #close} kill the container. */
+  /** Registers a container so that it is killed when this network is closed. */
   void register(LinuxNamespaceContainer container) {
     containers.add(container);
   }

@@ -18,7 +18,9 @@ final class ContainerSpec {
 
   final Map<String, String> environment = new LinkedHashMap<>();
 
-  /** The mount options of run-container.sh, by path in the container. */
+  /**
+   * The mount options to pass to run-container.sh, keyed by the mount point inside the container.
+   */
   final Map<String, String> mounts = new LinkedHashMap<>();
 
   List<String> entryPoint;
@@ -26,7 +28,10 @@ final class ContainerSpec {
   String user;
   boolean readOnlyRoot;
 
-  /** Creates a container's options. Its volumes and logs are kept in {@code parent/hostName}. */
+  /**
+   * Creates the options for running a test container. The container's volumes and logs are kept in
+   * {@code parent/hostName}.
+   */
   ContainerSpec(ContainerImage image, Path parent, String hostName) throws IOException {
     this.image = image;
     directory = Files.createDirectories(parent.resolve(hostName));
@@ -41,7 +46,7 @@ final class ContainerSpec {
     }
   }
 
-  /** Sets one variable for each line of the form {@code NAME=value}. */
+  /** Sets the container's environment variables from lines of the form {@code NAME=value}. */
   void setVariables(String lines) {
     lines.lines().map(line -> line.split("=", 2)).forEach(v -> environment.put(v[0], v[1]));
   }

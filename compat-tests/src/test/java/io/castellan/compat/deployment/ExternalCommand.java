@@ -14,9 +14,15 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A command line that is run to completion. */
+/**
+ * An external command with its standard input and timeout. Running it blocks until the process
+ * exits.
+ */
 record ExternalCommand(List<String> words, String input, Duration timeout) {
-  /** The exit code is 127 if the program does not exist. */
+  /**
+   * The exit code and output of an external command. The exit code is 127 if the program does not
+   * exist.
+   */
   record Result(int exitCode, String out, String err) {}
 
   static ExternalCommand of(String... words) {
@@ -75,7 +81,8 @@ record ExternalCommand(List<String> words, String input, Duration timeout) {
   }
 
   private int exitCode(Path out, Path err) throws IOException, InterruptedException {
-    // Going through env turns a missing program into exit code 127.
+    // Run the program through the env command, so that a missing program gives exit code 127
+    // instead of an exception.
     Process process =
         new ProcessBuilder(of("env").with(words).words())
             .redirectOutput(out.toFile())

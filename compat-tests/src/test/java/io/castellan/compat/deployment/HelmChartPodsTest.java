@@ -15,7 +15,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the pods that the chart renders, each in its own network namespace. */
+/** Tests the Helm chart by running its pods, each in its own network namespace. */
 class HelmChartPodsTest {
   private static final String BROKERS =
       "castellan-0.%1$s:9092,castellan-1.%1$s:9092,castellan-2.%1$s:9092".formatted(POD_DOMAIN);
@@ -70,7 +70,7 @@ class HelmChartPodsTest {
   }
 
   @Test
-  void tlsAndSaslProtectEveryPortAndSurviveTheLossOfAPod() throws Exception {
+  void clusterWithTlsAndSaslSurvivesLossOfOnePod() throws Exception {
     createCertificate();
     writeSecret("users", "admin", PASSWORD);
     writeSecret("users", "alice", "alice-secret\n");
@@ -255,7 +255,10 @@ class HelmChartPodsTest {
     issueCertificate();
   }
 
-  /** Writes a new certificate and its key, which is in PKCS#1 format as with cert-manager. */
+  /**
+   * Writes a new TLS certificate and its private key. The key is in PKCS#1 format, like the keys
+   * that cert-manager issues.
+   */
   private void issueCertificate() throws IOException {
     writeSecret(
         "certificate", "tls.key", ExternalCommand.of("openssl", "genrsa", "-traditional").output());

@@ -16,7 +16,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Lints and renders the chart. {@link HelmChartPodsTest} runs the rendered pods. */
+/**
+ * Tests the Helm chart with {@code helm lint} and {@code helm template}. {@link HelmChartPodsTest}
+ * runs the resulting pods.
+ */
 class HelmChartTest {
   private static final String SECURED =
       """
@@ -69,7 +72,7 @@ class HelmChartTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void serverAcceptsTheRenderedVariablesWithoutUnknownKeys(int replicas, @TempDir Path home) {
+  void serverRecognizesEveryEnvironmentVariableThatChartSets(int replicas, @TempDir Path home) {
     Map<String, String> environment =
         RenderedHelmChart.of("replicaCount: " + replicas).environment("castellan-0", "192.0.2.1");
 
@@ -86,7 +89,7 @@ class HelmChartTest {
   }
 
   @Test
-  void podsOfANewEnsembleStartTogetherAndResolveEachOtherBeforeTheyAreReady() {
+  void chartLetsPodsStartInParallelAndResolveUnreadyPeers() {
     RenderedHelmChart chart = RenderedHelmChart.of("{}");
     YamlNode headless = chart.named("Service", chart.statefulSetSpec().get("serviceName").text());
 
@@ -97,7 +100,7 @@ class HelmChartTest {
   }
 
   @Test
-  void chartConfigValuesReachTheEnvironmentVerbatimAndOverrideDefaults() {
+  void helmConfigValuesArePassedUnchangedAsEnvironmentVariables() {
     Map<String, String> environment =
         RenderedHelmChart.of(
                 """
@@ -138,7 +141,7 @@ class HelmChartTest {
   }
 
   @Test
-  void securedReleaseHasNoServicePortForZooKeeperClients() {
+  void chartDoesNotExposeZooKeeperClientPortWhenSecurityIsEnabled() {
     List<String> ports =
         RenderedHelmChart.of(SECURED).all("Service").stream()
             .flatMap(service -> service.get("spec", "ports").items().stream())

@@ -2,7 +2,10 @@ package io.castellan.compat.deployment;
 
 import java.util.List;
 
-/** A Kafka client on the host of a {@link ContainerNetwork}, for the topic "events". */
+/**
+ * Runs the kcat Kafka client against the topic "events", from the simulated host of a {@link
+ * ContainerNetwork}.
+ */
 record Kcat(ExternalCommand command) {
   static Kcat of(ContainerNetwork network, String bootstrapServers) {
     return new Kcat(network.onHost("kcat", "-b", bootstrapServers));
@@ -20,7 +23,10 @@ record Kcat(ExternalCommand command) {
     command.with("-P", "-t", "events", "-X", "acks=all").withInput(value + "\n").output();
   }
 
-  /** Returns the distinct values in sorted order. A retry may have written a value twice. */
+  /**
+   * Consumes the topic and returns its record values, sorted and without duplicates. A producer
+   * retry may have written a value twice.
+   */
   List<String> consume() {
     String values = command.with("-C", "-t", "events", "-e", "-q").output();
     return values.lines().distinct().sorted().toList();

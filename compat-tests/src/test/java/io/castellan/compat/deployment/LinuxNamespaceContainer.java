@@ -71,7 +71,7 @@ final class LinuxNamespaceContainer {
         .with(command);
   }
 
-  /** Returns the image's health check. */
+  /** Returns the command that runs the Docker image's HEALTHCHECK in this container. */
   ExternalCommand healthCheck() {
     List<String> test = spec.image.config().get("Healthcheck", "Test").texts();
     return exec().with(test.subList(1, test.size()));
@@ -90,7 +90,10 @@ final class LinuxNamespaceContainer {
     await("the probe to pass", probe::succeeds);
   }
 
-  /** Waits for a condition, and fails with the container's log on timeout or if it exits. */
+  /**
+   * Waits until a condition is true. Fails if the wait times out or the container exits, and
+   * includes the container's log in the failure message.
+   */
   void await(String description, Await.Condition condition) {
     try {
       Await.until(description, TIMEOUT, () -> !unshare.isAlive() || condition.holds());
@@ -113,7 +116,7 @@ final class LinuxNamespaceContainer {
     }
   }
 
-  /** Sends SIGTERM to process 1. */
+  /** Sends SIGTERM to the container's main process (PID 1). */
   void terminate() {
     init().destroy();
   }
@@ -123,7 +126,10 @@ final class LinuxNamespaceContainer {
     return unshare.exitValue();
   }
 
-  /** Kills the container without a packet to its peers, as when its machine loses power. */
+  /**
+   * Kills the container after disconnecting its network, so that its peers see no TCP close. This
+   * simulates a machine that loses power.
+   */
   void kill() {
     network.detach(namespace);
     unshare.children().forEach(ProcessHandle::destroyForcibly);

@@ -10,7 +10,10 @@ import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** The manifests that {@code helm template} prints for the release "castellan" in "streams". */
+/**
+ * The Kubernetes manifests that {@code helm template} renders for a release named "castellan" in
+ * the namespace "streams".
+ */
 record RenderedHelmChart(List<YamlNode> manifests) {
   static final Path DIRECTORY = CastellanProcessLauncher.home().resolve("config/helm/castellan");
 
@@ -21,7 +24,10 @@ record RenderedHelmChart(List<YamlNode> manifests) {
         ExternalCommand.of("helm", "version").succeeds(), "helm is not installed");
   }
 
-  /** Returns the command that renders the chart with the given contents of a values file. */
+  /**
+   * Returns the {@code helm template} command that renders the Helm chart with the given YAML
+   * values.
+   */
   static ExternalCommand template(String values) {
     return ExternalCommand.of("helm", "template", "castellan", DIRECTORY.toString())
         .with("--namespace", "streams", "--values", "-")
@@ -55,7 +61,10 @@ record RenderedHelmChart(List<YamlNode> manifests) {
     return podSpec().get("containers").items().get(0);
   }
 
-  /** Returns a pod's variables, with field references and {@code $(NAME)} resolved. */
+  /**
+   * Returns a pod's environment variables, with Kubernetes {@code fieldRef} and {@code $(NAME)}
+   * references resolved.
+   */
   Map<String, String> environment(String podName, String nodeAddress) {
     Map<String, String> fields = Map.of("metadata.name", podName, "status.hostIP", nodeAddress);
     Map<String, String> environment = new LinkedHashMap<>();

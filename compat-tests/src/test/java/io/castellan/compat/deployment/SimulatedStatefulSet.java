@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Does for the chart's StatefulSet what the kubelet, DNS and kube-proxy would: it runs each pod's
- * command with its variables, user and volumes, names the pod, and forwards its node ports.
+ * Simulates Kubernetes (the kubelet, DNS and kube-proxy) for the Helm chart's StatefulSet. It runs
+ * each pod's command with the pod's environment, user and volumes, gives the pod a DNS name, and
+ * forwards its node ports.
  */
 final class SimulatedStatefulSet {
   static final String POD_DOMAIN = "castellan-headless.streams.svc.cluster.local";
@@ -22,8 +23,8 @@ final class SimulatedStatefulSet {
   private final Map<Integer, LinuxNamespaceContainer> pods = new HashMap<>();
 
   /**
-   * Creates the simulation. A Secret that the chart expects to exist must be a subdirectory of
-   * {@code directory}, with one file per key.
+   * Creates a simulated StatefulSet. Each pre-existing Kubernetes Secret that the Helm chart refers
+   * to must be supplied as a subdirectory of {@code directory}, with one file per key.
    */
   SimulatedStatefulSet(RenderedHelmChart chart, ContainerNetwork network, Path directory)
       throws IOException {
@@ -46,7 +47,10 @@ final class SimulatedStatefulSet {
     }
   }
 
-  /** Creates a pod, with a new IP address and the persistent volumes of its predecessor. */
+  /**
+   * Starts the pod with the given ordinal. As in a StatefulSet, a restarted pod gets a new IP
+   * address but keeps its persistent volumes.
+   */
   LinuxNamespaceContainer start(int ordinal) throws IOException {
     String name = "castellan-" + ordinal;
     ContainerSpec spec = new ContainerSpec(ContainerImage.get(), directory, name);
@@ -91,7 +95,8 @@ final class SimulatedStatefulSet {
     } else if (volume.get("configMap").exists()) {
       spec.mount(directory.resolve(volume.get("configMap", "name").text()), path, true);
     } else {
-      // A volume claim: a new file system that belongs to root and to the pod's fsGroup.
+      // Simulate a persistent volume claim with a new directory that is owned by root and by the
+      // pod's fsGroup.
       Path claim = spec.directory.resolve("claim-" + name);
       String group = chart.podSpec().get("securityContext", "fsGroup").text();
       ExternalCommand.of("install", "-d", "-g", group, "-m", "2775")

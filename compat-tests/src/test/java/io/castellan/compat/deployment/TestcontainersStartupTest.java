@@ -67,7 +67,8 @@ class TestcontainersStartupTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"/etc/kafka/docker/run", "/etc/confluent/docker/run"})
-  void startsAsKafkaContainerAndConfluentKafkaContainer(String runScript) throws IOException {
+  void imageWorksWithTestcontainersKafkaAndConfluentKafkaClasses(String runScript)
+      throws IOException {
     spec.setVariables(KRAFT_VARIABLES);
     spec.setVariables(
         "KAFKA_LISTENERS=PLAINTEXT://0.0.0.0:9092,BROKER://0.0.0.0:9093,CONTROLLER://0.0.0.0:9094");
@@ -76,7 +77,7 @@ class TestcontainersStartupTest {
   }
 
   @Test
-  void startsAsTheDeprecatedKafkaContainerWithEmbeddedZooKeeper() throws IOException {
+  void imageWorksWithDeprecatedKafkaContainerClassInZooKeeperMode() throws IOException {
     useDeprecatedClass();
     spec.setVariables(
         """
@@ -100,7 +101,7 @@ class TestcontainersStartupTest {
   }
 
   @Test
-  void startsAsTheDeprecatedKafkaContainerWithKraft() throws IOException {
+  void imageWorksWithDeprecatedKafkaContainerClassInKraftMode() throws IOException {
     useDeprecatedClass();
     spec.setVariables(KRAFT_VARIABLES);
     spec.setVariables(
@@ -118,7 +119,10 @@ class TestcontainersStartupTest {
         KRAFT_READY);
   }
 
-  /** Applies what org.testcontainers.containers.KafkaContainer sets in both of its modes. */
+  /**
+   * Configures the container as the deprecated org.testcontainers.containers.KafkaContainer does in
+   * both ZooKeeper and KRaft mode.
+   */
   private void useDeprecatedClass() {
     spec.entryPoint = List.of();
     spec.setVariables("KAFKA_BROKER_ID=1");

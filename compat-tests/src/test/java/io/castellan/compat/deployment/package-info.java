@@ -1,6 +1,6 @@
 /**
- * Tests the container image, the compose files and the Helm chart. None of these tests needs a
- * container engine or Kubernetes: the full matrix builds the image with buildah and runs it in
+ * Tests the container image, the Docker Compose files and the Helm chart, without a container
+ * engine or Kubernetes. With {@code mvn -Pfull-matrix}, the image is built with buildah and run in
  * Linux namespaces.
  */
 @NullMarked

@@ -48,7 +48,7 @@ class ReleaseArchiveTest {
   }
 
   @Test
-  void startsAndStopsBothServersFromTheSampleFiles() throws Exception {
+  void startsAndStopsZooKeeperAndBrokerWithSampleConfigFiles() throws Exception {
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/installation.md")) {
         assertTrue(Files.isRegularFile(archive.home().resolve(file)), file);
@@ -80,7 +80,7 @@ class ReleaseArchiveTest {
    * real server.
    */
   @Test
-  void startOfFirstEnsembleMemberReturnsWithoutQuorum() throws Exception {
+  void startCommandDoesNotWaitForZooKeeperQuorum() throws Exception {
     assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       String zooKeeper = configureEnsemble(archive);
@@ -166,7 +166,10 @@ class ReleaseArchiveTest {
             "zookeeper.connect=" + zooKeeper));
   }
 
-  /** Copies a sample file with some of its lines replaced, and returns the name of the copy. */
+  /**
+   * Copies a sample config file, overrides the given {@code key=value} lines in the copy, and
+   * returns the copy's name.
+   */
   private static String copy(
       UnpackedReleaseArchive archive, String from, String to, List<String> changes)
       throws IOException {

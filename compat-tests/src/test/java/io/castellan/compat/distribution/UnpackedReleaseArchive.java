@@ -17,17 +17,23 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The release archive, unpacked into a directory with a space in its name. Closing it kills the
- * servers that run from it.
+ * An unpacked copy of the release archive. Its directory name deliberately contains a space.
+ * Closing this object kills any servers that were started from it.
  */
 final class UnpackedReleaseArchive implements AutoCloseable {
-  /** Long enough for a client tool to download its jars. */
+  /**
+   * The timeout for one command. It is long enough for a client tool to download its jars on first
+   * use.
+   */
   private static final int COMMAND_TIMEOUT_SECONDS = 300;
 
   private final Path scratch;
   private final Path home;
 
-  /** Unpacks the archive below a directory. Skips the test if the archive has not been built. */
+  /**
+   * Unpacks the release archive into a subdirectory of the given directory. Skips the test if the
+   * archive has not been built.
+   */
   UnpackedReleaseArchive(Path directory) throws Exception {
     Path target = CastellanProcessLauncher.home().resolve("server/target");
     List<Path> archives = list(target, "castellan-*.tar.gz");
@@ -93,7 +99,10 @@ final class UnpackedReleaseArchive implements AutoCloseable {
     return Files.readString(out);
   }
 
-  /** Kills the servers of this installation that have the given command line argument. */
+  /**
+   * Kills every server process that runs from this unpacked archive and has the given argument on
+   * its command line.
+   */
   void kill(String argument) {
     ProcessHandle.allProcesses()
         .filter(

@@ -61,7 +61,10 @@ public final class BinScriptsFixture {
     }
   }
 
-  /** Returns the directory of the jars that download the client tools. Packaging creates it. */
+  /**
+   * Returns the directory of the dependency resolver's jars, which the scripts use to download
+   * Apache's client tools. {@code mvn package} creates it.
+   */
   public static Path resolverJars() {
     return CastellanProcessLauncher.home().resolve("server/target/resolver-lib");
   }

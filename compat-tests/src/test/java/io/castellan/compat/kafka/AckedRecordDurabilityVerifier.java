@@ -36,7 +36,7 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicReference<Exception> failure = new AtomicReference<>();
 
-  /** Starts producing. */
+  /** Creates the verifier and starts producing records without keys to the topic. */
   AckedRecordDurabilityVerifier(String bootstrap, String topic, int partitions) {
     this(bootstrap, topic, partitions, 0);
   }

@@ -28,7 +28,10 @@ final class ApiResponseTranscript {
     }
   }
 
-  /** Formats the table. Each scenario starts with a line that begins with "? ". */
+  /**
+   * Formats the recorded responses as text. Each test scenario has a heading line that starts with
+   * "? ", followed by one line per range of API versions.
+   */
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();

@@ -33,8 +33,9 @@ class BrokerFailoverTest {
           "offsets.topic.num.partitions=3");
 
   /**
-   * The cluster layouts to test. A layout lists each broker's implementation as one letter: O for
-   * Castellan, S for Apache Kafka. It also has the lowest broker id that the test may kill.
+   * The mixes of Castellan and Apache Kafka brokers to test. Each mix has a string with one letter
+   * per broker (O for Castellan, S for Apache Kafka), and the lowest broker id that the test may
+   * kill.
    */
   enum ClusterLayout {
     ALL_CASTELLAN("OOO", 0),

@@ -79,9 +79,9 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
   }
 
   /**
-   * Runs all scenarios once.
+   * Runs every consumer group test scenario once with the given API versions.
    *
-   * @param number the round number
+   * @param number the number of this test round
    * @param versionByApi the version to use for each API
    */
   void runRound(int number, ToIntFunction<ApiKey> versionByApi) throws IOException {

@@ -34,9 +34,9 @@ class ExactlyOnceCrashTest {
   private static final int RECORDS = 3_000;
 
   /**
-   * The producer epoch that must be exceeded if every transaction bumps the epoch (KIP-890). The
-   * test runs more transactions than this number. It restarts the producer too rarely for restarts
-   * alone to reach it.
+   * A producer epoch above this value shows that every transaction bumped the epoch (KIP-890). The
+   * test runs more transactions than this, but has far fewer producer restarts, which also bump the
+   * epoch.
    */
   private static final int EPOCH_THRESHOLD = 50;
 
@@ -95,10 +95,9 @@ class ExactlyOnceCrashTest {
     }
 
     /**
-     * Returns the fault to inject. One fault pauses the client and lets a replacement fence it. For
-     * clients before Kafka 2.5, that fault is replaced by killing the client. Those clients lack
-     * KIP-447, so the replacement could fetch stale offsets while the paused client's transaction
-     * is still pending.
+     * Returns the fault to inject. Clients before Kafka 2.5 are killed instead of being paused and
+     * fenced. They lack KIP-447, so the client that takes over could fetch stale offsets while the
+     * paused client's transaction is still pending.
      */
     Fault fault(int faultIndex) {
       Fault fault = FAULTS.get(faultIndex % FAULTS.size());

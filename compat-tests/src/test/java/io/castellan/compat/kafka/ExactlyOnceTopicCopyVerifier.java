@@ -98,7 +98,7 @@ final class ExactlyOnceTopicCopyVerifier implements AutoCloseable {
     startClient();
   }
 
-  /** Starts the first client or a replacement. */
+  /** Starts a new process of the transactional client that copies the topic. */
   void startClient() {
     try {
       Path clientDirectory = Files.createDirectories(directory.resolve("client-" + clients.size()));

@@ -94,8 +94,8 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
   }
 
   /**
-   * Deletes all of a broker's files except its stored ZooKeeper session, without which the
-   * restarted broker would have to wait for the old session to expire.
+   * Deletes all of a broker's files except the one that stores its ZooKeeper session. Without that
+   * file, the restarted broker would have to wait for its old session to expire.
    */
   void replaceDisk(int id) {
     try (Stream<Path> files = Files.walk(cluster.directory(id))) {

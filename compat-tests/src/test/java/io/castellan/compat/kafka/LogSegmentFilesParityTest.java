@@ -157,7 +157,8 @@ class LogSegmentFilesParityTest {
             name ->
                 name.replaceAll(
                     "(logDirectory|networkProcessor|clientSoftware\\w+|error)=[^,]+", "$1=*"))
-        // Apache Kafka creates each of a topic's meters only at its first event.
+        // Drop the topic tag from BrokerTopicMetrics names, because Apache Kafka creates a
+        // per-topic meter only when it first records a value.
         .map(name -> name.replace("topic=*,type=BrokerTopicMetrics", "type=BrokerTopicMetrics"))
         .collect(Collectors.toCollection(TreeSet::new));
   }

@@ -94,9 +94,8 @@ class MirrorMakerTest {
   }
 
   /**
-   * Writes a second, twice as large set of records to each cluster. The values in its second half
-   * are new. When the test finds those in the other cluster, they cannot be duplicates of the first
-   * set.
+   * Writes twice as many records to each cluster as the test wrote at first. Half of the values are
+   * therefore new, and cannot be mistaken for mirrored duplicates of the earlier records.
    */
   private static void write(
       KafkaTestSetupClient testClient, Map<String, ZkAndBrokerProcesses> clusters) {

@@ -72,7 +72,7 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
             directory(id), port(id), connect, configFor(id, extraConfig)));
   }
 
-  /** Starts an Apache Kafka broker on its existing directory. */
+  /** Starts an Apache Kafka broker, reusing any data already stored for that broker id. */
   ServerProcess startApache(int id, ApacheRelease release, String... extraConfig) {
     awaitUnregistered(id);
     return register(

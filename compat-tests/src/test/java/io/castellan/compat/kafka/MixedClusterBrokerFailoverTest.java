@@ -47,10 +47,9 @@ class MixedClusterBrokerFailoverTest {
           "offsets.topic.replication.factor=3");
 
   /**
-   * The replica assignment of each partition. Brokers 0 and 1 run the controller's implementation,
-   * which is either Castellan or Apache Kafka. Brokers 2 and 3 run the other implementation.
-   * Brokers 1 and 2 each lead one partition with a Castellan follower and one with an Apache Kafka
-   * follower.
+   * The replica assignment of each partition. Brokers 0 and 1 run one implementation (Castellan or
+   * Apache Kafka), and one of them is the controller. Brokers 2 and 3 run the other implementation.
+   * The assignment covers every combination of leader and follower implementation.
    */
   private static final List<List<Integer>> INITIAL_ASSIGNMENT =
       List.of(List.of(1, 0), List.of(1, 2), List.of(2, 1), List.of(2, 3));

@@ -31,7 +31,7 @@ final class VerifyingConsumer implements AutoCloseable {
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final Thread thread = new Thread(this::read, "live-reader");
 
-  /** Starts consuming. */
+  /** Creates the consumer and starts reading the topic on a background thread. */
   VerifyingConsumer(String bootstrap, String topic, int partitions) {
     this.bootstrap = bootstrap;
     this.partitions =

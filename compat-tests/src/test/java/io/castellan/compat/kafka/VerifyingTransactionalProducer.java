@@ -40,7 +40,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
   /** The number of the next transaction. Used only by the writer thread. */
   private long number;
 
-  /** Starts producing. */
+  /** Creates the producer and starts writing transactions on a background thread. */
   VerifyingTransactionalProducer(String bootstrap, String topic, int partitions) {
     this.bootstrap = bootstrap;
     this.topic = topic;

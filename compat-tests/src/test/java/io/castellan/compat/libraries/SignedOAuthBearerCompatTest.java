@@ -36,8 +36,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Tests that Apache Kafka's Java client and librdkafka authenticate with signed tokens. The test is
- * the identity provider: its token endpoint issues the token that the client id names.
+ * Tests that Apache Kafka's Java client and librdkafka authenticate with signed OAuth tokens. The
+ * test runs its own token endpoint, where the OAuth client id selects the kind of token to issue,
+ * such as an expired one.
  */
 @ExtendWith(ProcessLeakCheck.class)
 class SignedOAuthBearerCompatTest {
@@ -140,7 +141,8 @@ class SignedOAuthBearerCompatTest {
                 "sasl.login.callback.handler.class=" + APACHE + "OAuthBearerLoginCallbackHandler",
                 "sasl.oauthbearer.token.endpoint.url=" + url("/token"),
                 "sasl.jaas.config=" + jaas(clientId)));
-    // The client registers its SASL provider for the whole JVM, so each run needs its own JVM.
+    // Kafka's Java client registers its SASL provider for the whole JVM, so start a new JVM for
+    // each run of the tool.
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2)) {
       return tools.run(
           ApacheCliTool.TOPICS,

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the client tool launchers with real Apache jars, which the launchers download in their
+ * Tests the scripts that launch Apache's client tools. The scripts download the real Apache jars at
  * pinned versions.
  */
 class ApacheToolLaunchersTest {
@@ -69,7 +69,10 @@ class ApacheToolLaunchersTest {
     }
   }
 
-  /** Also checks that the help of a release lists the options that select that release. */
+  /**
+   * A tool's script picks an Apache release based on the options that it is given. This test also
+   * checks that the chosen release's help lists those options.
+   */
   @TestFactory
   Stream<DynamicTest> everyToolListedInToolsTxtPrintsItsHelp() throws IOException {
     assumeTrue(CompatibilityMatrix.isFull(), "Downloads every release");

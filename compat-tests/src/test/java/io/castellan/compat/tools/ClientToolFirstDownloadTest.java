@@ -27,7 +27,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs a launcher for the first time against a loopback mirror that stalls in mid-download. */
+/**
+ * Tests the first run of a client tool script, which must download the tool's jars. A local Maven
+ * mirror serves the jars and stalls in the middle of the download.
+ */
 class ClientToolFirstDownloadTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final byte[] JAR = new byte[4096];
@@ -39,7 +42,9 @@ class ClientToolFirstDownloadTest {
   private HttpServer mirror;
   private BinScriptsFixture scripts;
 
-  /** Stands in for a tool: copies its input to its output and exits with 7. */
+  /**
+   * A fake command-line tool that copies standard input to standard output and exits with code 7.
+   */
   public static final class EchoTool {
     private EchoTool() {}
 
@@ -73,7 +78,7 @@ class ClientToolFirstDownloadTest {
   }
 
   @Test
-  void concurrentLaunchersDownloadJarsOnceAndPassThroughStdinAndExitCode() throws Exception {
+  void concurrentToolLaunchersDownloadJarsOnlyOnce() throws Exception {
     try (ToolLauncherProcess first = launch("one");
         ToolLauncherProcess second = launch("two")) {
       Await.until(
@@ -94,7 +99,7 @@ class ClientToolFirstDownloadTest {
   }
 
   @Test
-  void sigtermStopsTheDownloadAndTheNextUseStartsAgain() throws Exception {
+  void toolDownloadInterruptedBySigtermRestartsOnNextRun() throws Exception {
     try (ToolLauncherProcess interrupted = launch("")) {
       Await.until("the download to start", TIMEOUT, () -> requests.get() == 1);
       List<ProcessHandle> children = interrupted.process().descendants().toList();

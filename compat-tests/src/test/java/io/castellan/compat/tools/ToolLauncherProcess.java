@@ -13,9 +13,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** A running launcher, with its standard output and standard error in files. */
+/**
+ * A running script that launches an Apache command-line tool. Its standard output and standard
+ * error are redirected to files.
+ */
 record ToolLauncherProcess(Process process, Path out, Path err) implements AutoCloseable {
-  /** Creates an installation in {@code home}, or skips the test if the server is not packaged. */
+  /**
+   * Creates a Castellan installation in {@code home} for testing the tool scripts. Skips the test
+   * if the server has not been packaged.
+   */
   static BinScriptsFixture install(Path home) throws IOException {
     assumeTrue(
         Files.isDirectory(BinScriptsFixture.resolverJars()),
@@ -23,7 +29,10 @@ record ToolLauncherProcess(Process process, Path out, Path err) implements AutoC
     return BinScriptsFixture.create(Files.createDirectories(home));
   }
 
-  /** Starts a launcher whose tools directory is {@code directory/cache}. */
+  /**
+   * Starts a script that launches an Apache command-line tool. The script downloads the tool's jars
+   * to {@code directory/cache}.
+   */
   static ToolLauncherProcess start(
       Path directory, Map<String, String> environment, String input, List<String> command)
       throws IOException {

@@ -118,8 +118,8 @@ class ContainerAndTtlNodesCompatTest {
   }
 
   private static List<RawZkRequest> setupOperations() {
-    // If a container or TTL node must survive, create it in the same multi as its child. The
-    // server's cleanup then never sees the node without children.
+    // A container or TTL znode that the test expects to survive is created in the same multi as its
+    // child. It is then never childless, so the server cannot delete it.
     return List.of(
         RawZkRequestFactory.multi(
             container("/used"),

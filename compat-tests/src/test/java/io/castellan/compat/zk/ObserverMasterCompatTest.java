@@ -59,8 +59,8 @@ class ObserverMasterCompatTest {
         ensemble.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);
         load.awaitProgress(PROGRESS);
         load.stop();
-        // session expirations are not checked, because the clients' only server, the observer, was
-        // down for a while
+        // Do not check for session expirations. The clients connect only to the observer, and it
+        // was down for a while.
         load.check();
       }
       Await.until(

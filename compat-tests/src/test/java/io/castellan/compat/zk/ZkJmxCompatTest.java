@@ -28,7 +28,10 @@ class ZkJmxCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final String BEANS = "org.apache.ZooKeeperService:*";
 
-  /** The attributes that only Apache ZooKeeper has, with the reason. */
+  /**
+   * The MBean attributes that Apache ZooKeeper has and Castellan lacks, each mapped to the reason
+   * why Castellan lacks it.
+   */
   private static final Map<String, String> APACHE_ONLY =
       Map.ofEntries(
           Map.entry("CommitProcMaxReadBatchSize", "Castellan has no commit processor"),

@@ -76,7 +76,10 @@ class ZkMonitoringCompatTest {
   private static final Pattern JSON_KEY = Pattern.compile("\"([^\"]+)\" : ");
   private static final Pattern MNTR = Pattern.compile("(?m)^(zk_\\w+)\t");
 
-  /** Unexplained differences between the two servers' output. */
+  /**
+   * The unexpected differences found between the monitoring output of Apache ZooKeeper and
+   * Castellan.
+   */
   private final List<String> differences = new ArrayList<>();
 
   @ParameterizedTest

@@ -117,7 +117,10 @@ final class ZkServerComparisonFixture implements AutoCloseable {
     return new ResultPair<>(apache.pid(), castellan.pid());
   }
 
-  /** Returns the output of both processes so far. */
+  /**
+   * Returns the console output that the Apache ZooKeeper and Castellan processes have printed so
+   * far.
+   */
   ResultPair<String> outputs() {
     return new ResultPair<>(apache.output(), castellan.output());
   }

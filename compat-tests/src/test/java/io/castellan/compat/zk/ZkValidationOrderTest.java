@@ -36,7 +36,7 @@ class ZkValidationOrderTest {
   private static final List<String> DISABLE_CONTAINER_CLEANUP =
       List.of("-Dznode.container.checkIntervalMs=" + Integer.MAX_VALUE);
 
-  /** A named group of requests. */
+  /** A named group of ZooKeeper test requests. */
   private record Section(String name, List<RawZkRequest> ops) {}
 
   @ParameterizedTest
@@ -180,7 +180,7 @@ class ZkValidationOrderTest {
       ZkServerComparisonFixture.ResultPair<List<List<RawZkResponse>>> both) {
     Map<String, Map<String, int[]>> counts = new LinkedHashMap<>();
     for (int i = 0; i < sections.size() - 1; i++) {
-      // skip the last section, which holds the malformed requests
+      // The last group of test requests holds the malformed ones, so leave it out of the table.
       for (int j = 0; j < sections.get(i).ops.size(); j++) {
         RawZkRequest op = sections.get(i).ops.get(j);
         Map<String, int[]> row = counts.computeIfAbsent(name(op), key -> new TreeMap<>());

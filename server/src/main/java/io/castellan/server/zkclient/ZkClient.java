@@ -63,7 +63,10 @@ public final class ZkClient implements AutoCloseable {
     return new ZkClient(session, executor, chroot);
   }
 
-  /** Returns the times from submitting an operation until the server's response. */
+  /**
+   * Returns the histogram of operation latencies in microseconds, measured from submission to the
+   * server's response.
+   */
   public ReadableHistogram latencyMicros() {
     return session.latencyMicros();
   }
@@ -263,7 +266,10 @@ public final class ZkClient implements AutoCloseable {
     session.abandon();
   }
 
-  /** Calls {@link #closeAndConfirm} and ignores whether the server confirmed. */
+  /**
+   * Closes the session as {@link #closeAndConfirm} does, but does not report whether the server
+   * confirmed the close.
+   */
   @Override
   public void close() {
     closeAndConfirm();

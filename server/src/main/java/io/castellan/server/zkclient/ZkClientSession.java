@@ -152,7 +152,10 @@ final class ZkClientSession {
     return false;
   }
 
-  /** Like {@link #close}, but returns at once. */
+  /**
+   * Starts closing the session like {@link #close}, but does not wait for the server's
+   * confirmation.
+   */
   void closeAsync() {
     try {
       loop.execute(this::beginClose);
@@ -171,7 +174,7 @@ final class ZkClientSession {
             finishClose();
           });
     } catch (RejectedExecutionException loopEnded) {
-      // The event loop has closed the connection already.
+      // The event loop has shut down, so the connection is already closed.
     }
   }
 
@@ -348,7 +351,10 @@ final class ZkClientSession {
     complete(op, header.err(), reader);
   }
 
-  /** Sends more operations after a batch of responses has freed in-flight capacity. */
+  /**
+   * Sends waiting operations, because the responses that were just read have lowered the number of
+   * requests in flight.
+   */
   void onReadComplete() {
     sendPending();
   }

@@ -23,9 +23,9 @@ public record ZkOperationResult<T>(KeeperError error, @Nullable T value) {
   }
 
   /**
-   * Returns the response.
+   * Returns the response to the ZooKeeper operation.
    *
-   * @throws IllegalStateException if there is none
+   * @throws IllegalStateException if the operation failed without a response
    */
   public T get() {
     if (value == null) {

@@ -1,20 +1,18 @@
 /**
- * A small asynchronous ZooKeeper client. It has one session over one connection at a time, to an
- * Apache or Castellan ensemble, over TCP or in process.
+ * A small asynchronous ZooKeeper client. It connects to an Apache ZooKeeper or Castellan ensemble,
+ * over TCP or in process. It has one session and one connection at a time.
  *
- * <p>Callers use a {@link io.castellan.server.zkclient.ZkClient} with an executor (a lane). Every
- * result, watch event and session state change is delivered on that executor in the order in which
- * the server sent it. A caller that reads a node and sets a watch therefore sees the response
- * before the event, and never sees a session's response after it was notified that the session
- * expired.
+ * <p>Each {@link io.castellan.server.zkclient.ZkClient} has an executor (a lane). Results, watch
+ * events and session state changes are delivered on that executor, in the order in which the server
+ * sent them. A read's response therefore arrives before any event from the watch that it set. No
+ * response from a session arrives after that session's expiry notification.
  *
- * <p>Nothing is retried, by design: an operation that was in flight when the connection broke fails
- * with {@code CONNECTION_LOSS}. The server may or may not have applied it, and only the caller
- * knows how to find out (read the node, compare the owner). An operation that was not yet sent
- * waits for the next connection.
+ * <p>The client never retries. An operation that is in flight when the connection breaks fails with
+ * {@code CONNECTION_LOSS}. Only the caller knows how to check whether the server applied it, for
+ * example by reading the node. An operation that was not yet sent waits for the next connection.
  *
- * <p>Futures were rejected as results. A callback that throws must stop its lane, and a future
- * would swallow the exception.
+ * <p>Results are passed to callbacks instead of futures. An exception from a callback must stop the
+ * lane, and a future would swallow it.
  */
 @NullMarked
 package io.castellan.server.zkclient;

@@ -22,7 +22,7 @@ public final class EmbeddedApacheZooKeeper implements AutoCloseable {
     start();
   }
 
-  /** Returns the client address. */
+  /** Returns the address on which this ZooKeeper server accepts client connections. */
   public InetSocketAddress address() {
     return address;
   }

@@ -183,7 +183,7 @@ final class ZkClientTest {
   }
 
   @Test
-  void operationFailsWithSessionExpiredEvenBeforeListenerIsNotifiedOfExpiry() throws Exception {
+  void requestFailsWithSessionExpiredBeforeExpiryCallbackRuns() throws Exception {
     create(client, "/e", CreateMode.EPHEMERAL);
     recorder.next("CONNECTED");
     CompletableFuture<KeeperError> late = new CompletableFuture<>();

@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The only class of the test kit that runs in the server's class loader. Thread-safe. */
+/**
+ * Starts and stops an embedded server on behalf of a test. It is the only test kit class that is
+ * loaded by the server's isolated class loader. Thread-safe.
+ */
 public final class ClassLoaderIsolatedServer implements ServerHandle {
   private static final Logger log = LoggerFactory.getLogger(ClassLoaderIsolatedServer.class);
 

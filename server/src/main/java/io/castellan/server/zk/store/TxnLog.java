@@ -69,8 +69,9 @@ public final class TxnLog implements ZkTxnLogWriter {
   private long zeroedUntil;
 
   /**
-   * The file position at which the entries ended when the log was last checked for truncation by
-   * another process. Before the first check, it is the end of the first write to the file.
+   * The end position of the last log entry at the time of the previous truncation check. That check
+   * detects whether another process has truncated the file. Before the first check, this is the end
+   * position of the first write.
    */
   private long checkedPosition;
 
@@ -229,10 +230,9 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Appends a marker for detecting torn writes to a log entry, if the entry needs one. The entries
-   * that one fsync covers form a batch, and an entry needs the marker if it extends beyond the
-   * batch's first disk page. Pages can reach the disk in any order, so {@link
-   * TxnLogTornWriteDetector} uses the marker to recognize a partly written batch.
+   * Appends a torn-write marker to a log entry that extends beyond the first disk page of its
+   * batch. A batch is the group of entries that one fsync covers. Pages can reach the disk in any
+   * order, so {@link TxnLogTornWriteDetector} needs the marker to recognize a partly written batch.
    *
    * @param startPosition the entry's start position in the file
    * @param endPosition the position of the entry's end byte without the marker
@@ -295,9 +295,9 @@ public final class TxnLog implements ZkTxnLogWriter {
   }
 
   /**
-   * Renames a transaction log file that another process truncated, so that the server treats it as
-   * deleted. Appends after the truncation leave a run of zeros in the file, which would make
-   * recovery fail.
+   * Renames a transaction log file that another process has truncated, so that recovery ignores it
+   * like a deleted file. Later appends have left a run of zeros in the file, which would otherwise
+   * make recovery fail.
    */
   private static void quarantine(Path path) {
     if (Files.exists(path)) {

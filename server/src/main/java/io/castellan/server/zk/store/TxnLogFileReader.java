@@ -10,8 +10,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the entries of one transaction log file and distinguishes a torn tail from corruption, by
- * the rules in the package description. Not thread-safe.
+ * Reads the entries of one transaction log file. It distinguishes an incomplete write at the end of
+ * the file from corruption, by the rules in the package description. Not thread-safe.
  */
 public final class TxnLogFileReader implements AutoCloseable {
   /**

@@ -85,9 +85,8 @@ final class TxnLogTornWriteDetector {
    */
   private boolean hasZeroedSector(long from, long until) {
     long end = from - from % TxnLogFormat.SECTOR_BYTES + TxnLogFormat.SECTOR_BYTES;
-    // Count zeros at the start of the range only if there are at least eight of them. A valid entry
-    // starts with an 8-byte checksum field that is never 0, so eight zeros prove that data is
-    // missing.
+    // A partial sector of zeros at the start of the range counts as lost data only if it is at
+    // least 8 bytes long. A valid entry starts with an 8-byte checksum that is never 0.
     if (end - from >= Long.BYTES && end <= until && scanner.firstNonZero(from, end) < 0) {
       return true;
     }

@@ -36,10 +36,10 @@ public final class ZkDataDirectories implements AutoCloseable {
   private static final int KIB = 1024;
 
   /**
-   * The size of the largest transaction that recovery accepts. Recovery does not use the request
-   * size limit, because acknowledged data must always stay readable. An operator may have lowered
-   * the request size limit since a transaction was written, and a closeSession that lists many
-   * ephemeral znodes can exceed it anyway. Allocations are still bounded by the file size.
+   * The size of the largest transaction that recovery accepts. It is independent of the request
+   * size limit, so that acknowledged data always stays readable. An operator may have lowered that
+   * limit after a transaction was written. A closeSession transaction that lists many ephemeral
+   * znodes can also exceed it. Allocations are still bounded by the file size.
    */
   private static final int MAX_RECORD_BYTES = 1 << 30;
 

@@ -30,7 +30,7 @@ public final class ZkDataRecovery {
   private final LongSupplier nanoTime;
 
   /**
-   * Creates a recovery for the directory.
+   * Prepares to recover the snapshot and transaction logs in the given data directories.
    *
    * @param nanoTime a monotonic clock for progress logging
    */

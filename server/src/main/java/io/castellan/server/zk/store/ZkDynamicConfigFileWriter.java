@@ -15,13 +15,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Persists the ensemble config as Apache ZooKeeper 3.5 and later do: one dynamic config file per
- * version beside zoo.cfg, and a reference in zoo.cfg to the active one. Owned by the txnlog lane.
+ * Persists the ensemble config as Apache ZooKeeper 3.5 and later do. Each config version gets a
+ * dynamic config file beside zoo.cfg, and zoo.cfg refers to the active one. Owned by the txnlog
+ * lane.
  *
- * <p>A read-only config directory, as is common in containers, does not stop the server or lose the
- * change. The config is then stored in {@code dataDir}, which also holds the log of the reconfig
- * ({@link PendingReconfigFile}). Apache ZooKeeper only logs the failure, and counts votes by the
- * old config after a restart.
+ * <p>If the config directory is read-only, as is common in containers, the config is stored in
+ * {@code dataDir} instead ({@link PendingReconfigFile}). The server keeps running and the change
+ * survives a restart. Apache ZooKeeper only logs the failure, and uses the old config after a
+ * restart.
  */
 public final class ZkDynamicConfigFileWriter {
   private static final Logger log = LoggerFactory.getLogger(ZkDynamicConfigFileWriter.class);
@@ -99,8 +100,9 @@ public final class ZkDynamicConfigFileWriter {
       log.error(
           "The ZooKeeper config on disk is invalid and must be fixed before the next restart: {}",
           e.getMessage());
-      // Do not save a copy of the new config in dataDir. The operator must fix the invalid config
-      // file before a restart, and the fixed file then determines the membership.
+      // The config file on disk is invalid, so do not save the new ensemble config in dataDir. The
+      // operator must fix that file before a restart, and the fixed file then determines the
+      // membership.
       return false;
     }
     if (!found.contains(membership)) {

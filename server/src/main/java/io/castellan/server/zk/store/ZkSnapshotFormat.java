@@ -17,7 +17,7 @@ final class ZkSnapshotFormat {
   /** The ID of OPEN_ACL_UNSAFE, which is not stored in the ACL table. */
   static final long OPEN_ACL_ID = -1;
 
-  /** The size of a seal: a checksum followed by the end marker. */
+  /** The size in bytes of the checksum and end marker that close each section of a snapshot. */
   static final int SEAL_BYTES = 13;
 
   static final int DIGEST_TAIL_BYTES = 20 + SEAL_BYTES;

@@ -14,9 +14,8 @@ import org.jspecify.annotations.Nullable;
  * the znodes that pass a filter.
  *
  * <p>A snapshot is in depth-first order, so a subtree is complete once a znode outside it is read.
- * The filter is then applied to the subtree's top znode. If the filter rejects that znode, it has
- * already rejected and removed all of the znode's descendants. The znode is therefore the last
- * element of the result list, and is cheap to remove.
+ * The filter is then applied to the subtree's top znode. Removing a rejected znode is cheap: its
+ * descendants have already been rejected, so it is the last element of the result list.
  */
 final class ZnodeSubtreeStatsCollector implements SnapshotZnodeVisitor {
   private final String start;

@@ -1,16 +1,18 @@
 /**
- * Command-line tools for inspecting and repairing a stopped server's files. They match the
- * arguments, output and exit codes of Apache ZooKeeper's log and snapshot tools.
+ * Command-line tools for inspecting and repairing a stopped ZooKeeper server's files. They match
+ * the arguments, output and exit codes of Apache ZooKeeper's log and snapshot tools.
  *
- * <p>Each tool is a function of its arguments and three streams that returns an exit code. None
- * builds a data tree or holds more than one entry of a file in memory, so they work on small
- * machines and on huge or corrupt files. Only the snapshot comparer keeps the paths in memory.
+ * <p>Each tool takes its arguments and the three standard streams, and returns an exit code. The
+ * tools read one file entry at a time and build no data tree, so they work on small machines and on
+ * huge or corrupt files. Only the snapshot comparer keeps all znode paths in memory.
  *
- * <p>Surprising decisions: the operations of a multi are printed as raw bytes, because scripts that
- * search Apache ZooKeeper's output expect that. A snapshot is read twice, because the node count is
- * printed first and so that corruption is reported before any output. Differences from Apache
- * ZooKeeper: chopping never overwrites an existing file, and an undecodable entry is reported and
- * skipped instead of ending with a stack trace.
+ * <p>The operations of a multi are printed as raw bytes, because scripts written for Apache
+ * ZooKeeper's output expect that. A snapshot is read twice: the first pass counts the nodes and
+ * detects corruption before anything is printed.
+ *
+ * <p>There are two differences from Apache ZooKeeper. The {@code --chop} option never overwrites an
+ * existing file. An entry that cannot be decoded is reported and skipped, instead of aborting the
+ * tool.
  */
 @NullMarked
 package io.castellan.server.zk.tool;

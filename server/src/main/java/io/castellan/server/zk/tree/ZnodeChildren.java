@@ -191,7 +191,7 @@ public final class ZnodeChildren {
   }
 
   /**
-   * An inner node of the trie.
+   * An inner node of the hash trie that stores a znode's children.
    *
    * @param bitmap has one bit set for each occupied slot
    * @param slots the contents of the occupied slots, in bit order

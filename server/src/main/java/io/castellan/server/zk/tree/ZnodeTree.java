@@ -86,7 +86,7 @@ public final class ZnodeTree {
     };
   }
 
-  /** Returns the recent tree digests. */
+  /** Returns the history of recent data tree digests, each with its zxid. */
   public DataTreeDigestHistory digests() {
     return digests;
   }

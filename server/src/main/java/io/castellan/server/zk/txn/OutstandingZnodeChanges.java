@@ -28,13 +28,18 @@ public final class OutstandingZnodeChanges {
 
   private record PendingEphemeral(long zxid, String path) {}
 
-  /** Creates an instance with no outstanding changes. */
+  /**
+   * Creates a tracker of uncommitted znode changes on top of the given data tree. It starts with no
+   * changes.
+   */
   public OutstandingZnodeChanges(ZnodeTree applied) {
     this.applied = applied;
     this.image = applied.image();
   }
 
-  /** Returns the tree with all outstanding changes applied. */
+  /**
+   * Returns the data tree as it will be once all prepared but uncommitted transactions are applied.
+   */
   public ImmutableDataTree image() {
     return image;
   }

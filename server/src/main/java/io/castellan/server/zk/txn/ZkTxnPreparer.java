@@ -43,8 +43,9 @@ public final class ZkTxnPreparer {
   private static final Logger log = LoggerFactory.getLogger(ZkTxnPreparer.class);
 
   /**
-   * Creating a quota traverses its subtree to compute the initial usage. One multi may traverse at
-   * most twice the number of znodes in the data tree, plus this constant.
+   * Part of the limit on how many znodes one multi may traverse to compute the initial usage of the
+   * quotas that it creates. The limit is twice the number of znodes in the data tree, plus this
+   * constant.
    */
   private static final int EXTRA_RECOUNTED_NODES = 1_000_000;
 
@@ -250,9 +251,9 @@ public final class ZkTxnPreparer {
 
   private Txn closeSession(ZkTxnPrepareContext context) {
     List<String> paths = context.pending().ephemeralsOf(context.request().sessionId());
-    // Delete the session's ephemeral znodes here, using the list that includes uncommitted creates.
-    // Applying the closeSession transaction would not be enough: it does not always list the paths,
-    // and the committed tree lacks ephemerals whose creation is not yet committed.
+    // Delete the session's ephemeral znodes explicitly, including those whose create is not yet
+    // committed. Applying the closeSession transaction could miss those: the transaction does not
+    // always list the paths, and the committed data tree does not contain them yet.
     for (String path : paths) {
       context.editor().delete(path, context.zxid());
     }

@@ -19,8 +19,8 @@ public final class ForeignEpochDetector {
   /**
    * Records that a leader proposed an epoch lower than this server's currentEpoch.
    *
-   * @return whether this has kept happening for long enough to conclude that the data belongs to
-   *     another ensemble
+   * @return true if leaders have proposed lower epochs for so long that this server's data must
+   *     come from another ensemble
    */
   public boolean onStaleLeaderEpoch(long nowMs) {
     if (!suspected || nowMs - lastSeenMs > limitMs) {

@@ -136,12 +136,11 @@ final class LeaderActivation {
       boolean recentlyLooking =
           lookingCheck.wasLookingSince(serverId, nowMs - config.timeouts().initMs());
       if (isVoter && recentlyLooking && learnerInfo.acceptedEpoch() > epoch()) {
-        // This voter accepted a later epoch from another prospective leader during a network
-        // partition, so it can never follow this leader. Apache ZooKeeper's leader would continue
-        // without the voter permanently. This leader steps down instead, so that the voter can join
-        // the next epoch. Any connection can claim a later epoch, so the leader steps down only if
-        // it recently received a LOOKING notification from the voter. If that notification was
-        // lost, the voter sends another in its next election.
+        // The voter has accepted a later epoch during a network partition, so it can never follow
+        // this leader. Step down so that the voter can join the next epoch; Apache ZooKeeper would
+        // leave it out permanently. Any connection can claim a later epoch, so also require a
+        // recent LOOKING notification from the voter. A lost notification only delays this until
+        // the voter's next election.
         actions.add(
             new ZabAction.LeaveRole(
                 "server "
@@ -159,11 +158,11 @@ final class LeaderActivation {
   }
 
   /**
-   * Returns whether a connecting server's data must come from another ensemble. This is the case if
+   * Returns whether a connecting server's data must come from another ensemble. That is the case if
    * the server's currentEpoch is higher than this leader's epoch while a quorum still follows this
-   * leader. Had the higher epoch arisen in this ensemble, a quorum would have accepted it and
-   * stopped following this leader. Such a server is dangerous, because it would win the next
-   * election and replace all of this ensemble's data.
+   * leader. If this ensemble had ever reached the higher epoch, a quorum would have stopped
+   * following this leader. The connecting server could win the next election and overwrite all of
+   * this ensemble's data.
    */
   private boolean hasForeignHistory(long serverId) {
     if (!isEstablished() || currentEpochs.applyAsLong(serverId) <= epoch()) {
@@ -274,7 +273,10 @@ final class LeaderActivation {
     }
   }
 
-  /** Records sync progress. Progress by a voter restarts the timeout for forming a quorum. */
+  /**
+   * Records that more sync data was transferred to a learner. If the learner is a voter, this
+   * restarts the leader's timeout for forming a quorum.
+   */
   void onTransferProgress(ConnectedLearner learner, long nowMs) {
     if (learner.stage == ConnectedLearner.Stage.SYNCING && reconfigHandler.isVoter(learner)) {
       lastProgressMs = nowMs;

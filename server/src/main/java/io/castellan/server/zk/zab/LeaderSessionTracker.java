@@ -17,6 +17,6 @@ public interface LeaderSessionTracker {
    */
   boolean touch(long sessionId, int timeoutMs);
 
-  /** Marks a session whose closeSession has been proposed. */
+  /** Marks a session as closing, because its closeSession transaction has been proposed. */
   void setClosing(long sessionId);
 }

@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The learner's side of dynamic reconfiguration. Each config from the leader is persisted before it
- * is acknowledged. The learner leaves its role when an activated config changes the leader or this
- * server's role.
+ * The learner's side of dynamic reconfiguration. The learner persists each config from the leader
+ * before acknowledging it. It disconnects from the leader if a newly active config changes the
+ * leader, or changes whether this server is a follower or an observer.
  */
 public final class LearnerReconfigHandler {
   private final QuorumConfigTracker quorumConfig;
@@ -101,12 +101,12 @@ public final class LearnerReconfigHandler {
   }
 
   /**
-   * Activates the config that the leader sent with NEWLEADER. Called once that leader is
+   * Activates the ensemble config that the leader sent with NEWLEADER. Called once that leader is
    * established.
    *
-   * @param uncommitted the uncommitted proposals; if one of them proposes that config, the config
-   *     is not activated yet
-   * @return false if the new config requires this learner to leave its role
+   * @param uncommitted the uncommitted proposals; activation is postponed if they include the
+   *     reconfig for that config
+   * @return false if the new config requires this learner to disconnect from the leader
    */
   boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> actions) {
     Membership next = leaderConfig;
@@ -129,10 +129,10 @@ public final class LearnerReconfigHandler {
   }
 
   /**
-   * Activates a committed reconfig.
+   * Activates the ensemble config of a committed reconfig transaction.
    *
-   * @param designatedLeader the designated leader
-   * @param applyActions the actions that apply the transaction
+   * @param designatedLeader the ID of the server that is to lead under the new config
+   * @param applyActions the actions that apply the transaction to the data tree
    * @return all actions to execute, in order
    */
   List<ZabAction> onCommitted(LoggedTxn txn, long designatedLeader, List<ZabAction> applyActions) {

@@ -61,8 +61,8 @@ record LearnerSyncPlan(Kind kind, long zxid, List<LoggedTxn> txns, boolean start
       return new LearnerSyncPlan(Kind.DIFF, learnerZxid, List.of());
     }
     if (!log.isEmpty() && log.lastZxid() != lastZxid && !Zxid.isFirst(lastZxid)) {
-      // The in-memory committed log lacks the leader's latest transactions, so it cannot be used
-      // for a DIFF.
+      // The leader's in-memory cache of committed proposals lacks its latest transactions, so send
+      // a SNAP instead of a DIFF.
       return snap(lastZxid);
     }
     long first = log.isEmpty() ? lastZxid : log.firstZxid();

@@ -30,7 +30,7 @@ final class LearnerSyncSender {
   private final ConnectedLearnerRegistry learners;
 
   /**
-   * Creates a sender.
+   * Creates the component that sends the leader's history to learners.
    *
    * @param forceSnapshotSync whether every learner is synced with SNAP
    * @param configText supplies the config text sent with NEWLEADER
@@ -129,10 +129,10 @@ final class LearnerSyncSender {
       actions.add(new ZabAction.Send(to, new ZabMessage.Commit(txn.zxid())));
     }
     actions.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
-    // From now on the learner receives every new proposal and commit, with no gap after the history
-    // that was just sent. Observers receive only committed transactions. Outstanding proposals must
-    // be sent after NEWLEADER: a ZooKeeper 3.6 follower discards uncommitted proposals when it
-    // receives NEWLEADER, and then fails on their COMMIT (ZOOKEEPER-4394).
+    // From now on the learner receives every new commit, and a follower also receives every new
+    // proposal. Send a follower the outstanding proposals only after NEWLEADER. A ZooKeeper 3.6
+    // follower discards uncommitted proposals at NEWLEADER, and would then fail on their COMMIT
+    // (ZOOKEEPER-4394).
     if (!learner.observer) {
       for (PreparedZkTxn txn : proposals.all()) {
         actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));

@@ -43,7 +43,7 @@ final class LearnerToLeaderLink {
     return toLeader(new ZabMessage.Revalidate(sessionId, timeoutMs));
   }
 
-  /** Handles the leader's messages that carry no transaction. */
+  /** Handles a message from the leader that carries no transaction, such as PING or SYNC. */
   List<ZabAction> onMessage(ZabMessage message) {
     if (message instanceof ZabMessage.Ping ping) {
       return toLeader(

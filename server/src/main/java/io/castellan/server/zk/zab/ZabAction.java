@@ -7,10 +7,10 @@ import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.List;
 
 /**
- * An action that a Zab role asks its driver to execute. Actions execute in the order in which the
- * role returns them, across calls, and <em>an action that waits for the disk blocks all later
- * actions</em>. A message that follows a file write is therefore not sent until that file is
- * durable.
+ * A side effect that a Zab state machine asks its caller to perform, such as sending a message or
+ * writing a file. Actions execute in the order in which they are returned, and <em>an action that
+ * waits for the disk blocks all later actions</em>. A message that follows a file write is
+ * therefore not sent until that file is durable.
  */
 public sealed interface ZabAction {
   /**
@@ -95,11 +95,11 @@ public sealed interface ZabAction {
   record DropLearner(long connection, String reason) implements ZabAction {}
 
   /**
-   * Starts serving clients now that the leader is established.
+   * Makes this server start serving clients, once a quorum has synced with the leader.
    *
    * @param epoch the leader's epoch
-   * @param lastZxid the tree's new zxid: the first zxid of the epoch on a leader, {@link
-   *     #KEEP_ZXID} on a learner
+   * @param lastZxid on a leader, the first zxid of the epoch, which becomes the data tree's last
+   *     zxid; on a learner, {@link #KEEP_ZXID}
    */
   record StartServing(long epoch, long lastZxid) implements ZabAction {
     /**
@@ -115,25 +115,29 @@ public sealed interface ZabAction {
    */
   record RequireFullSync() implements ZabAction {}
 
-  /** Ends the role and starts a leader election. */
+  /** Makes this server stop leading, following or observing, and start a leader election. */
   record LeaveRole(String reason) implements ZabAction {}
 
   /**
-   * Ends the role because the leader's epoch is lower than this server's currentEpoch.
+   * Makes this server disconnect from its leader, because the leader's epoch is lower than this
+   * server's currentEpoch.
    *
    * @param epoch the leader's epoch
    */
   record LeaveOnStaleLeaderEpoch(long epoch) implements ZabAction {}
 
   /**
-   * Ends the role and starts the next one without an election, under the leader that a reconfig
-   * designated.
+   * Makes this server leave its current Zab role and switch to the leader that a reconfig
+   * designated, without an election.
    */
   record SwitchLeader(long leader) implements ZabAction {}
 
   /** Completes the oldest pending sync request of a local client. */
   record SyncDone() implements ZabAction {}
 
-  /** Reports whether the session of a reconnecting local client is alive. */
+  /**
+   * Notifies this server of the result of revalidating a session, after the session's client has
+   * reconnected to it.
+   */
   record SessionRevalidated(long sessionId, boolean valid) implements ZabAction {}
 }

@@ -30,10 +30,11 @@ public final class ZabLeaderRole implements ZabRole {
   private long nowMs;
 
   /**
-   * Creates the role.
+   * Creates the Zab leader role.
    *
    * @param tree the data tree, with the whole transaction log applied
-   * @param preparerFactory creates the transaction preparer, given this role's session validator
+   * @param preparerFactory given a session validator, creates the component that turns write
+   *     requests into transactions
    */
   public ZabLeaderRole(
       PeerEpochsAndZxidRange diskState,

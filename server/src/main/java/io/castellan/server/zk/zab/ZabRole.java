@@ -57,9 +57,10 @@ public sealed interface ZabRole
   }
 
   /**
-   * Records progress in the transfer of a large message, which counts as a heartbeat.
+   * Records that more bytes of a large message were transferred on a peer connection. This counts
+   * as a heartbeat from that peer.
    *
-   * @param connection as for {@link #onMessage}
+   * @param connection the ID of the peer connection
    */
   default void onTransferProgress(long connection, long nowMs) {}
 

@@ -25,9 +25,9 @@ public final class ZkStandaloneRole implements ZabRole {
   private long lastZxid;
 
   /**
-   * Creates the role.
+   * Creates the state machine of a standalone ZooKeeper server.
    *
-   * @param tree the recovered tree, with the whole transaction log applied
+   * @param tree the recovered data tree, with the whole transaction log applied
    */
   public ZkStandaloneRole(ZkTxnPreparer preparer, ZnodeTree tree, LeaderSessionTracker sessions) {
     this.preparer = preparer;

@@ -1,18 +1,21 @@
 /**
- * The roles of a server in its ensemble, as state machines (Zab 1.0). Requests, messages,
- * acknowledgements and the time go in, and an ordered list of {@link
- * io.castellan.server.zk.zab.ZabAction}s comes out.
+ * The leader, follower and other roles of a ZooKeeper server, implemented as state machines (Zab
+ * 1.0). Their inputs are requests, messages, acknowledgements and the current time. Their output is
+ * an ordered list of {@link io.castellan.server.zk.zab.ZabAction}s.
  *
- * <p>This package has no clock, I/O or threads: the ensemble lane drives it and executes the
- * actions. The order of the actions is the protocol. An ACKEPOCH, an ACK or a vote follows the disk
- * writes that make it true, and the executor never lets an action overtake one that waits for the
- * disk. The whole protocol therefore runs in simulation, including crashes between any two actions.
+ * <p>This package has no clock, I/O or threads. The ensemble lane calls it and executes the
+ * actions, strictly in order. An ACKEPOCH, an ACK or a vote is listed after the disk writes that it
+ * reports, so it is sent only once they have completed. Tests can therefore simulate the whole
+ * protocol, including a crash between any two actions.
  *
- * <p>Surprising decisions: a learner buffers the leader's history in memory until NEWLEADER,
- * because a partial history must never be on disk beside a currentEpoch that claims all of it. A
- * server that leaves its role applies transactions that are logged but not committed, because its
- * vote is based on its log. Standalone mode is a separate role, because it continues in the epoch
- * of its last logged transaction, as Apache ZooKeeper does.
+ * <p>A learner buffers the leader's history in memory until NEWLEADER. This ensures that the disk
+ * never holds a new currentEpoch with only part of that epoch's history.
+ *
+ * <p>A server that leaves its role applies the transactions that are logged but not committed,
+ * because its election vote is based on its log.
+ *
+ * <p>Standalone mode is a separate role. As in Apache ZooKeeper, a standalone server continues in
+ * the epoch of its last logged transaction.
  */
 @NullMarked
 package io.castellan.server.zk.zab;

@@ -53,7 +53,7 @@ class LostZkDataFilesTest {
   }
 
   @Test
-  void recreatesDeletedLogDirectoryOnlyIfItsOriginalVolumeIsMounted() throws IOException {
+  void doesNotRecreateTxnLogDirectoryWhileItsVolumeIsUnmounted() throws IOException {
     ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     AtomicInteger device = new AtomicInteger(1);
     UnmountedDataDirDetector volumes = new UnmountedDataDirDetector(layout, path -> device.get());

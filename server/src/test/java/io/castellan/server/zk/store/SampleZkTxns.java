@@ -25,7 +25,10 @@ import io.castellan.zk.protocol.txn.TxnHeader;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A short history with every type of transaction, as seeds for fuzzing. */
+/**
+ * A short sequence of ZooKeeper transactions that includes every transaction type. The fuzz tests
+ * use it as seed input.
+ */
 public final class SampleZkTxns {
   static final DataTreeOptions RULES = new DataTreeOptions(true, true, false);
 

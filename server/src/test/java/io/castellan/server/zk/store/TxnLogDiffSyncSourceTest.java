@@ -78,7 +78,7 @@ class TxnLogDiffSyncSourceTest {
   }
 
   @Test
-  void refusesDiffSyncWhenTxnLogsToReadExceedSnapshotSizeFactor() throws IOException {
+  void refusesDiffSyncWhenTxnLogsAreTooLargeRelativeToSnapshot() throws IOException {
     TxnLogFixtures.write(layout, 1, 100);
     TxnLogFixtures.write(layout, 101, 200);
     Files.write(layout.snapshot(100, ZkSnapshotCompression.NONE), new byte[1000]);

@@ -16,10 +16,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Fuzzes ZooKeeper transaction logs by replaying them into a tree. The only permitted failure is a
- * {@link StorageException}, and a second recovery of the same log must give the same tree.
+ * Fuzzes ZooKeeper transaction logs by replaying them into a data tree. The only permitted failure
+ * is a {@link StorageException}, and a second recovery of the same log must give the same tree.
  *
- * <p>Input: the file.
+ * <p>The fuzz input is the contents of one log file.
  */
 class TxnLogFuzzTest implements FuzzTarget {
   @Override

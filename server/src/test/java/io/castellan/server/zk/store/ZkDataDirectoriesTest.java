@@ -114,7 +114,7 @@ class ZkDataDirectoriesTest {
   }
 
   @Test
-  void snapshotDigestIsCheckedWhenReplayReachesTheDigestsZxid() {
+  void verifiesSnapshotDigestDuringTxnLogReplay() {
     ZkDataDirLayout layout = ZkDataDirLayout.open(directory, directory);
     TxnLogFixtures.writeWithoutDigests(layout, 1, 3);
     ZnodeTree fullTree = startOnce(Map.of("snapshot.trust.empty", "true"));

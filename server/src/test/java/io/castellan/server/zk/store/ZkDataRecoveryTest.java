@@ -246,7 +246,7 @@ class ZkDataRecoveryTest {
   }
 
   @Test
-  void recoverySucceedsWhenTornTransactionIsLoggedAgainInNextFile() throws IOException {
+  void recoversWhenNextLogFileRepeatsPartiallyWrittenTransaction() throws IOException {
     snapshot(0);
     TxnLogFixtures.write(layout, 1, 3);
     byte[] original = Files.readAllBytes(layout.log(1));

@@ -131,7 +131,7 @@ class ZkDynamicConfigFileWriterTest {
   }
 
   @Test
-  void ignoresConfigStoredInDataDirAfterOperatorEditsZooCfg() throws Exception {
+  void editingZooCfgInvalidatesFallbackDynamicConfigInDataDir() throws Exception {
     blockWritesTo("zoo.cfg");
     blockWritesTo("zoo.cfg.dynamic.next");
     files.writeProposed(SECOND);

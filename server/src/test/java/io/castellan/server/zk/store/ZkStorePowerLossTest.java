@@ -77,7 +77,7 @@ class ZkStorePowerLossTest {
    * them, because the restarted server logs new transactions that depend on them.
    */
   @Test
-  void unfsyncedTransactionsRecoveredAfterProcessKillSurviveLaterPowerLoss() throws IOException {
+  void transactionsRecoveredAfterProcessKillSurviveLaterPowerLoss() throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     ZkDataDirLayout layout = runWorkload(disk, 0, new Random(7), 5);
     TxnLog unsynced = open(layout);

@@ -65,9 +65,9 @@ final class SimulatedEnsemble {
   }
 
   /**
-   * Creates the ensemble.
+   * Creates a simulated ZooKeeper ensemble.
    *
-   * @param reconfigures whether to issue reconfigs continually
+   * @param reconfigures whether the simulation keeps sending reconfig requests
    */
   SimulatedEnsemble(
       long seed, int voters, int observers, InjectedZabBug injectedBug, boolean reconfigures) {

@@ -23,7 +23,7 @@ final class SimulatedQuorumConfigStore {
   private QuorumConfigTracker quorumConfig;
 
   /**
-   * Creates the store.
+   * Creates a simulated on-disk store for the ensemble config.
    *
    * @param skipFsync whether to omit the fsync after each write
    */

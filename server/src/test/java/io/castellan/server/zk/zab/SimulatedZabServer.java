@@ -28,8 +28,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A complete server without sockets or files. The election, the roles, the transaction preparer and
- * the tree are the real ones; the code that drives them is simulated, on a disk that can lose
+ * A simulated ZooKeeper server without sockets or files. It uses the production code for leader
+ * election, the Zab roles, transaction preparation and the data tree. Its simulated disk can lose
  * writes that were not fsynced.
  */
 final class SimulatedZabServer implements SimulatedHost.Program {

@@ -143,8 +143,8 @@ final class SimulatedZkClient {
       onConnected();
       return;
     }
-    // Allow expiry after only half the session timeout without contact. The client's last heartbeat
-    // may have reached its server without ever being forwarded to the leader.
+    // A session may legitimately expire as early as half its timeout after the client's last
+    // contact. The client's server may never have forwarded the last heartbeat to the leader.
     long silentMs = simulation.nowMs() - lastHeardMs;
     assertTrue(
         lastHeardMs == 0 || silentMs > TIMEOUT_MS / 2,

@@ -36,19 +36,18 @@ final class ZabAckDurabilityInvariant {
   }
 
   /**
-   * Records the epoch or zxid that a server promises to have on disk when it sends the given Zab
-   * message.
+   * Records what a server must have on disk once it has sent the given Zab message: an epoch or a
+   * zxid.
    *
-   * @param historyZxid the last zxid of the history that a NEWLEADER or its ACK refers to
+   * @param historyZxid for a NEWLEADER or its ACK, the last zxid of the synced history
    */
   void onSent(long server, long epoch, ZabMessage message, long historyZxid) {
     AckedState acked = of(server);
     if (message instanceof ZabMessage.NewLeader newLeader) {
       acked.truncatedZxid = Long.MAX_VALUE;
       if (Zxid.epoch(historyZxid) < newLeader.epoch()) {
-        // Record the leader's last zxid at the start of this epoch. A NEWLEADER sent to a learner
-        // that joins later is ignored here, because by then the leader's history already includes
-        // transactions of this epoch.
+        // Record the last zxid that the leader had when this epoch began. Ignore later NEWLEADER
+        // messages whose history already includes transactions of this epoch.
         initialZxidByEpoch.putIfAbsent(newLeader.epoch(), historyZxid);
       }
     } else if (message instanceof ZabMessage.AckEpoch) {

@@ -23,7 +23,7 @@ final class ZabInvariantChecker {
   /** The number of DIFF, TRUNC and SNAP syncs. */
   final Map<LearnerSyncPlan.Kind, Integer> syncs = new EnumMap<>(LearnerSyncPlan.Kind.class);
 
-  /** The number of syncs that read from the transaction log. */
+  /** The number of learner syncs that the leader served from its transaction log on disk. */
   int txnLogSyncs;
 
   /** The number of times that an observer connected to a follower acting as observer master. */

@@ -82,8 +82,8 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * If sync progress did not reset the timeout, a leader with a large state to send to its only
-   * follower could never be established.
+   * Progress in a follower's sync must reset the leader's timeout. Otherwise a leader that has a
+   * large snapshot to send to its only follower could never form a quorum.
    */
   @Test
   void doesNotTimeOutWhileFollowerSyncMakesProgress() {
@@ -107,10 +107,7 @@ class ZabLeaderRoleTest {
         id, 0, OpCode.CREATE_SESSION, new CreateSession.Request(1000), List.of());
   }
 
-  /**
-   * Returns a leader with one synced follower and one uncommitted proposal, which creates session
-   * 7.
-   */
+  /** Returns a leader with one synced follower and one uncommitted createSession proposal. */
   private ZabLeaderRole establishedLeader(ZnodeTree tree, boolean forceSnapshotSync) {
     ZabLeaderRole leader = newLeader(-1, tree, forceSnapshotSync);
     receive(leader, LEARNER, new ZabMessage.LearnerInfo(2, false, 0, 0));
@@ -156,7 +153,7 @@ class ZabLeaderRoleTest {
    * reconnects and the leader soon applies those transactions.
    */
   @Test
-  void disconnectsNewLearnerIfUnappliedCommitsAreMissingFromProposalCache() {
+  void leaderDisconnectsLearnerThatItCannotYetSync() {
     committedLog = new CommittedProposalCache(0);
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
@@ -168,9 +165,10 @@ class ZabLeaderRoleTest {
   }
 
   /**
-   * The leader must apply the transactions committed before a reconfig without waiting for the new
-   * config to reach the disk. One of them may be a createSession. Its client may send a write as
-   * soon as a follower has applied that transaction, and the leader must know the session by then.
+   * The leader must apply the transactions that precede a reconfig without waiting for the new
+   * config to reach the disk. Suppose that one of these transactions creates a session. The
+   * session's client may send a write as soon as a follower has applied it, and the leader must
+   * already know the session.
    */
   @Test
   void leaderAppliesTransactionsPrecedingReconfigBeforeWritingNewConfig() {

@@ -39,7 +39,7 @@ class ZkFrameDecoderTest {
   }
 
   @Test
-  void serverAcceptsFourLetterWordAndIgnoresTrailingBytesButClientRejectsIt() {
+  void onlyServerSideDecoderAcceptsFourLetterWords() {
     EmbeddedChannel channel = new EmbeddedChannel(ZkFrameDecoder.forServer(1000));
     channel.writeInbound(Unpooled.copiedBuffer("ruok\nmore", StandardCharsets.US_ASCII));
     assertEquals(FourLetterWord.RUOK, channel.readInbound());

@@ -39,9 +39,9 @@ public final class FastLeaderElection {
   private final Set<Long> unreachable = new HashSet<>();
 
   /**
-   * Servers that the proposed config makes voters, but that do not vote because they have not seen
-   * that config yet. The election does not wait for their votes. They will follow whichever leader
-   * is elected, and their ACKs will then count.
+   * The servers that become voters in the proposed config but have not seen that config yet, and so
+   * do not vote. The election does not wait for their votes. They will follow whichever leader is
+   * elected.
    */
   private final Set<Long> nonVoting = new HashSet<>();
 
@@ -174,7 +174,8 @@ public final class FastLeaderElection {
   public FastLeaderElectionOutput onMessage(long from, ElectionMessage message, long nowMs) {
     unreachable.remove(from);
     if (!candidateState.quorumVerifier().isVoter(from)) {
-      // An observer or a joining server gets a response, but its vote does not count.
+      // The sender is not a voter: it is an observer or a server that is still joining. Respond to
+      // it, but do not count its vote.
       OutboundElectionNotification response = notificationTo(from);
       return nonVoterThrottle.tryAcquire(response, nowMs)
           ? output(List.of(response), null)

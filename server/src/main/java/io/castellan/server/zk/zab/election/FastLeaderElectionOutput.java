@@ -4,13 +4,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The output of one election event.
+ * What the leader election state machine returns after it handles a message or a timer.
  *
  * @param notifications the notifications to send
- * @param result the outcome, or null while the election continues
+ * @param result the election's outcome, or null while the election continues
  */
 public record FastLeaderElectionOutput(
     List<OutboundElectionNotification> notifications, @Nullable ZabElectionResult result) {
-  /** An output with no notifications to send and no result. */
+  /** The outcome of a leader election step that sends no notifications and elects no leader. */
   public static final FastLeaderElectionOutput NONE = new FastLeaderElectionOutput(List.of(), null);
 }

@@ -21,12 +21,18 @@ public final class JointQuorumVerifier {
     this.voters = Collections.unmodifiableSet(all);
   }
 
-  /** Returns a verifier for a single config. */
+  /**
+   * Returns a quorum verifier that checks only one ensemble config, for use when no reconfig is
+   * pending.
+   */
   public static JointQuorumVerifier of(ZabQuorumVerifier current) {
     return new JointQuorumVerifier(List.of(current));
   }
 
-  /** Returns a verifier that requires a quorum of both configs. */
+  /**
+   * Returns a quorum verifier for a pending reconfig, which requires a quorum of both the current
+   * and the proposed config.
+   */
   public static JointQuorumVerifier between(ZabQuorumVerifier current, ZabQuorumVerifier next) {
     return new JointQuorumVerifier(List.of(current, next));
   }
@@ -65,12 +71,12 @@ public final class JointQuorumVerifier {
   /**
    * Returns whether the servers form a quorum of the active config, ignoring any proposed config.
    *
-   * <p>Such a quorum is enough for a server to join an established leader. Had the proposed config
-   * been committed, a quorum of the active config would know it, so the leader would have been
-   * elected under it.
+   * <p>A server uses this check to join an established leader. That is safe: if the proposed config
+   * had been committed, a quorum of the active config would know of it and would have elected the
+   * leader under it.
    *
-   * <p>Requiring a quorum of both configs could block the joining server forever, when it is the
-   * only server that has seen the proposed config.
+   * <p>The joining server may be the only one that has seen the proposed config. Requiring a quorum
+   * of both configs could then block it forever.
    */
   public boolean isCurrentQuorum(Set<Long> serverIds) {
     return verifiers.get(0).isQuorum(serverIds);

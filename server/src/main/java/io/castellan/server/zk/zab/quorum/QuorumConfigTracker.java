@@ -18,13 +18,13 @@ public final class QuorumConfigTracker {
   private JointQuorumVerifier quorumVerifier;
 
   /**
-   * Creates the state at startup.
+   * Creates the tracker from the ensemble configs found on disk at startup.
    *
    * @param active the active config
-   * @param lastSeen the last proposed config; one older than the active config is a leftover from a
-   *     crash and is ignored
-   * @param reconfigEnabled the value of {@code reconfigEnabled}; if false, the server uses its own
-   *     file and ignores configs from peers
+   * @param lastSeen the last proposed config; it is ignored if a crash left it older than the
+   *     active config
+   * @param reconfigEnabled whether dynamic reconfiguration is enabled; if false, the server ignores
+   *     configs from peers
    */
   public QuorumConfigTracker(Membership active, Membership lastSeen, boolean reconfigEnabled) {
     this.reconfigEnabled = reconfigEnabled;
@@ -56,9 +56,9 @@ public final class QuorumConfigTracker {
   }
 
   /**
-   * Records a proposed config if it is newer than the last one seen.
+   * Records a proposed ensemble config if its version is newer than that of the last config seen.
    *
-   * @return whether the state changed
+   * @return whether the config was recorded
    */
   public boolean propose(Membership next) {
     if (!reconfigEnabled || next.version() <= lastSeen.version()) {
@@ -70,10 +70,10 @@ public final class QuorumConfigTracker {
   }
 
   /**
-   * Replaces the proposed config, which may be left over from an earlier leader, with the latest
-   * config that the new leader sent.
+   * Replaces the proposed ensemble config with the latest config that the new leader sent. The
+   * previous proposal may be left over from an earlier leader.
    *
-   * @return whether the state changed
+   * @return whether the proposed config was replaced
    */
   public boolean replaceProposed(Membership next) {
     if (!reconfigEnabled
@@ -87,9 +87,10 @@ public final class QuorumConfigTracker {
   }
 
   /**
-   * Activates a config if it is newer than the active one.
+   * Makes the given ensemble config the active one, if its version is newer than the active
+   * config's.
    *
-   * @return whether the state changed
+   * @return whether the config was activated
    */
   public boolean activate(Membership next) {
     if (!reconfigEnabled || next.version() <= active.version()) {

@@ -80,7 +80,7 @@ class FastLeaderElectionSimulationTest {
   }
 
   @Test
-  void electsServer2WhenServers1To3StartInIdOrder() {
+  void secondOfThreeServersBecomesLeaderWhenStartedInIdOrder() {
     for (long seed = 1; seed <= SEEDS; seed++) {
       SimulatedElectionCluster cluster = new SimulatedElectionCluster(seed, majority(3), 0);
       for (int id = 1; id <= 3; id++) {

@@ -24,7 +24,7 @@ class FastLeaderElectionTest {
   private static final long NOW_MS = 1000;
 
   @Test
-  void joinsExistingLeaderOnceQuorumFollowsItAndItReportsLeading() {
+  void joinsExistingLeaderOnlyAfterLeaderAndQuorumConfirmIt() {
     FastLeaderElection election = looking(1, 5);
     assertNull(receiveDecidedVote(election, 2, PeerState.FOLLOWING));
     assertNull(receiveDecidedVote(election, 3, PeerState.FOLLOWING));
@@ -91,7 +91,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void electedLeaderAbandonsLeadershipIfVotersSwitchBeforeItsEpochIsEstablished() {
+  void newlyElectedLeaderGivesUpWhenSupportersChangeTheirVotes() {
     FastLeaderElection election = looking(2, 3);
     election.onMessage(1, vote(2, 1), NOW_MS);
     election.onUnreachable(3, NOW_MS);
@@ -130,7 +130,7 @@ class FastLeaderElectionTest {
   }
 
   @Test
-  void ignoresEpochWhenComparingVotesFromZooKeeper34() {
+  void joinsLeaderAlthoughZooKeeper34FollowerReportsOldEpoch() {
     FastLeaderElection election = looking(1, 3);
     ElectionMessage from34Server =
         // After the election, a ZooKeeper 3.4 server keeps reporting the old epoch instead of the

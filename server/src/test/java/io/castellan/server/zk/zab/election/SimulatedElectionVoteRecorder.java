@@ -13,7 +13,7 @@ final class SimulatedElectionVoteRecorder {
   /** The state with which each server entered its latest election. */
   final Map<Integer, FastLeaderElectionCandidate> candidateStates = new HashMap<>();
 
-  /** Every (server, zxid, epoch) with which a server has entered an election. */
+  /** The initial vote (server ID, zxid and epoch) of every server in every election so far. */
   final Set<Vote> validVotes = new HashSet<>();
 
   private final Map<RoundLeader, Set<Long>> supporters = new HashMap<>();

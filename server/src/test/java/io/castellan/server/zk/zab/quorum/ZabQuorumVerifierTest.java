@@ -21,7 +21,7 @@ class ZabQuorumVerifierTest {
   private static final int UNKNOWN_SERVER = 99;
 
   @Test
-  void matchesApacheQuorumVerifiersForEveryServerSubset() throws Exception {
+  void quorumDecisionsMatchApacheZooKeeperForEverySubsetOfServers() throws Exception {
     for (long seed = 1; seed <= 200; seed++) {
       Random random = new Random(seed);
       int servers = 1 + random.nextInt(7);
