@@ -19,9 +19,9 @@ public final class ApiVersionNegotiator {
   private int version = UNKNOWN;
 
   /**
-   * Creates the negotiator.
+   * Creates a negotiator for the version of one API.
    *
-   * @param client a client whose disconnect listener this object takes over
+   * @param client the connection to the other broker; its disconnect listener is replaced
    * @param maxVersion the highest version that this broker wants to use
    */
   public ApiVersionNegotiator(BrokerClient client, ApiKey api, int maxVersion) {

@@ -31,11 +31,10 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   private record CacheEntry<T>(BrokerEndpoint endpoint, BrokerClient client, T value) {}
 
   /**
-   * Creates an empty cache.
+   * Creates an empty cache of inter-broker clients.
    *
    * @param listener the inter-broker listener name
-   * @param factory creates the cached value for a broker from that broker's client and its event
-   *     loop
+   * @param factory wraps a newly created client; it receives the client and the client's event loop
    */
   public PerBrokerClientCache(
       NettyTransport transport,
@@ -51,9 +50,9 @@ public final class PerBrokerClientCache<T> implements AutoCloseable {
   }
 
   /**
-   * Returns the caller-defined wrapper around the client for a broker. The client and the wrapper
-   * are created on first use. Returns null if the broker is null or lacks the inter-broker
-   * listener.
+   * Returns the cached client for a broker, in the wrapper that this cache's factory created for
+   * it. The client is created on first use. Returns null if the broker is null or has no
+   * inter-broker listener.
    */
   public @Nullable T forBroker(@Nullable BrokerImage broker) {
     BrokerEndpoint endpoint = broker == null ? null : broker.endpoint(listener);

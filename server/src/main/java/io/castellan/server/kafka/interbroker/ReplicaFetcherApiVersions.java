@@ -56,7 +56,10 @@ public record ReplicaFetcherApiVersions(int fetch, int offsetForLeaderEpoch, int
 
   private record VersionThreshold(String since, int version) {}
 
-  /** Returns the versions for an inter-broker protocol version. */
+  /**
+   * Returns the Fetch, OffsetForLeaderEpoch and ListOffsets versions that a follower uses with the
+   * given inter-broker protocol version.
+   */
   public static ReplicaFetcherApiVersions of(InterBrokerVersion version) {
     return new ReplicaFetcherApiVersions(
         versionFor(FETCH, version),

@@ -52,7 +52,10 @@ record ActiveSegmentRecoveryCheckpoint(
   private static final int VERSION = 0;
   private static final int CRC_BYTES = 4;
 
-  /** Returns the leader epoch of the last record before the offset at which recovery resumes. */
+  /**
+   * Returns the latest leader epoch stored in this recovery checkpoint, or {@code UNDEFINED_EPOCH}
+   * if there is none.
+   */
   int latestEpoch() {
     return epochs.isEmpty()
         ? LeaderEpochFileCache.UNDEFINED_EPOCH

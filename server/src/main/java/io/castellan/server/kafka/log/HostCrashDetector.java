@@ -64,9 +64,9 @@ public final class HostCrashDetector {
   /**
    * Records the host's current boot id in a log directory.
    *
-   * @param unopenedLogs the partition directories that have not been recovered yet. The previous
-   *     boot id is copied into each of them, so that a later startup still detects the reboot for
-   *     that partition. {@link #delete} removes the copy.
+   * @param unopenedLogs the partition directories that have not been recovered yet. Each gets a
+   *     copy of the previous boot id, so that a later startup can still tell that the host rebooted
+   *     before that partition was recovered. {@link #delete} removes the copy.
    * @return false if the file could not be written
    */
   public static boolean write(Path directory, Collection<Path> unopenedLogs) {

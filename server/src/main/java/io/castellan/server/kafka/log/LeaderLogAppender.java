@@ -40,7 +40,9 @@ final class LeaderLogAppender {
       long logEndOffset,
       long nowMs) {}
 
-  /** Receives validated batches for writing. */
+  /**
+   * Receives record batches that have passed validation, and queues them for writing to the log.
+   */
   interface Writer {
     /**
      * Queues the batches, so that the log can write them to the segment together with other pending

@@ -73,7 +73,10 @@ public final class LogSegmentSlice {
     return segment.pageCache().isLikelyCached(position, size, segment.sizeInBytes());
   }
 
-  /** Returns true if the slice was appended very recently, meaning that its reader is caught up. */
+  /**
+   * Returns true if the records in this log slice were appended very recently, which means that the
+   * client fetching them is caught up.
+   */
   public boolean isRecentlyWritten() {
     return segment.pageCache().isRecentlyWritten(position, segment.sizeInBytes());
   }

@@ -305,8 +305,8 @@ public final class LogView {
     }
     int position = from;
     int firstBatchBytes = 0;
-    // Search for the first batch, unless the read starts at the most recent append and that append
-    // fits in maxBytes. In that case its position is already known.
+    // Look up the file position of the first batch to read. The lookup is skipped for a read of the
+    // most recent append that fits in maxBytes, because that append's position is already known.
     if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
       SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {

@@ -614,8 +614,9 @@ public final class PartitionLog {
   }
 
   /**
-   * Returns true if records were appended since the last {@link #checkAppendedFile}, or if a repair
-   * or truncation is unfinished.
+   * Returns true if {@link #checkAppendedFile} needs to run again to look for a deleted active
+   * segment file. That is the case after new appends, and while a repair or truncation is
+   * unfinished.
    */
   public boolean hasUncheckedAppends() {
     return lastCheckedEndOffset != offsets.logEndOffset || repairPending || truncationPending;
@@ -787,7 +788,8 @@ public final class PartitionLog {
       truncateFullyAndStartAt(offset, nowMs);
       return;
     }
-    // Open the files before changing anything, because opening can fail transiently.
+    // Open the segment's files before modifying the log, so that a temporary failure to open them
+    // leaves the log unchanged.
     LogSegment lastKeptSegment = segments.floor(offset);
     SegmentBatchHeaderCursor firstRemovedBatch =
         lastKeptSegment.find(offset, lastKeptSegment.sizeInBytes());
@@ -824,8 +826,8 @@ public final class PartitionLog {
   }
 
   /**
-   * Truncates the indexes and rebuilds the producer state, which requires opening files. Appends
-   * fail until this succeeds.
+   * Completes a pending log truncation by truncating the indexes and rebuilding the producer state.
+   * This step opens files, so it can fail. Appends are rejected until it has succeeded.
    */
   private void finishTruncation() {
     if (truncationPending) {

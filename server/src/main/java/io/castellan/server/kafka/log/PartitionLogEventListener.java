@@ -31,7 +31,8 @@ public interface PartitionLogEventListener {
   RateLimitedPartitionLogger logger();
 
   /**
-   * Returns true if missing files may be recreated, which is not the case if their volume is gone.
+   * Returns true if the log may recreate its missing files. It may not if the whole log directory
+   * has been removed or unmounted.
    */
   boolean allowsRepair();
 
@@ -41,7 +42,10 @@ public interface PartitionLogEventListener {
    */
   void onRecordsLost(long fromOffset);
 
-  /** Reports that missing files were recreated. The listener must not call back into the log. */
+  /**
+   * Reports that the log has recreated files that were missing from its directory. The listener
+   * must not call back into the log.
+   */
   void onRepaired();
 
   /** Reports how long an fsync of the whole log took. */

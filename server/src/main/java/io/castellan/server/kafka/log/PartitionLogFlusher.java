@@ -25,10 +25,10 @@ final class PartitionLogFlusher {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogFlusher.class);
 
   /**
-   * The crash recovery checkpoint holds the state of all producers, so a log with many producers
-   * writes it less often. Each time the producer count grows by this number, the interval in bytes
-   * between writes grows by the base interval. This keeps the checkpoint at about 1% of the data
-   * appended in between.
+   * Controls how often the crash recovery checkpoint is written. That file holds the state of every
+   * producer, so a log with many producers writes it less often. Each group of this many producers
+   * adds one base interval to the bytes appended between writes. This keeps the checkpoint writes
+   * at about 1% of the appended data.
    */
   private static final int PRODUCERS_PER_MARK_INTERVAL = 300;
 
@@ -119,8 +119,8 @@ final class PartitionLogFlusher {
       return false;
     }
     markedSegment = active.baseOffset();
-    // Update the position before writing the checkpoint file, so that a failed write is not retried
-    // until another intervalBytes have been appended.
+    // Remember the segment's current size before writing the checkpoint file. If the write fails,
+    // it is then not retried until another intervalBytes have been appended.
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();

@@ -74,7 +74,7 @@ public final class PartitionLogRecovery {
 
   /** Receives the progress of log recovery. */
   public interface ProgressListener {
-    /** A listener that ignores all progress. */
+    /** A listener that ignores the progress reports of log recovery. */
     ProgressListener NONE = (partition, segment, remaining) -> {};
 
     /**
@@ -608,8 +608,9 @@ public final class PartitionLogRecovery {
     boolean partialBatch = corruption == null;
     String problem = partialBatch ? "last batch is incomplete" : corruption;
     LogSegment segment = segments.get(index);
-    // A power loss can leave zeroed pages or a partial batch only in data that was not fsynced. A
-    // log without a checkpointed recovery point is new, so none of it counts as fsynced.
+    // Only data at or after the recovery point was not fsynced, so only that data can be damaged by
+    // a power loss. A new log has no checkpointed recovery point, so all of its data counts as not
+    // fsynced.
     boolean unflushed = !badOffsets && end >= checkpoints.recoveryPoint;
     boolean lostToPowerFailure =
         unflushed && UnflushedPageLossDetector.hasLostPages(segment, validBytes);

@@ -80,7 +80,10 @@ public final class RateLimitedPartitionLogger {
     }
   }
 
-  /** Replaces {@code Logger.atLevel}, which an application with SLF4J 1.7 does not have. */
+  /**
+   * Logs a message at the given level. {@code Logger.atLevel} is not used, because it is missing if
+   * the application has SLF4J 1.7 on its class path.
+   */
   static void logAt(Logger logger, Level level, String format, @Nullable Object... values) {
     switch (level) {
       case ERROR -> logger.error(format, values);

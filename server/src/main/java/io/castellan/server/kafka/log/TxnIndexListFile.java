@@ -31,7 +31,7 @@ final class TxnIndexListFile {
     this.listed = listed;
   }
 
-  /** Returns the empty list of transaction indexes with which a new log starts. */
+  /** Returns the list of segments with aborted transactions for a new log, which is empty. */
   static TxnIndexListFile empty(Path directory) {
     return new TxnIndexListFile(directory.resolve(FILE), Set.of());
   }

@@ -89,7 +89,8 @@ public final class BrokerLifecycle implements AutoCloseable {
     this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
     this.metadataCache = new MetadataCache(lane, this::onImagePublished);
     ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
-    // In a KRaft-style cluster, the controller listener has already authenticated the connection.
+    // With a KRaft-style config, the ZooKeeper client needs no SASL login, because the controller
+    // listener has already authenticated the connection.
     boolean kraftStyle = BrokerProperties.isKraftStyle(membershipConfig.config().settings());
     ZkClientSettings zkSettings =
         new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
@@ -246,7 +247,10 @@ public final class BrokerLifecycle implements AutoCloseable {
     }
   }
 
-  /** Makes {@link #close} leave the session and the registration until the session expires. */
+  /**
+   * Makes {@link #close} leave the ZooKeeper session open, so that the broker stays registered
+   * until the session expires.
+   */
   public void abandonSessionOnClose() {
     abandonsSession = true;
   }

@@ -50,7 +50,7 @@ final class BrokerZkRegistration {
   private long waitDeadlineMs = -1;
   private @Nullable ScheduledTaskHandle pollTimer;
 
-  /** Whether this session is known to own the znode. */
+  /** Whether the current ZooKeeper session is known to own the broker's registration znode. */
   private boolean registered;
 
   /** Whether the broker's registration data has changed since it was last written to its znode. */

@@ -20,7 +20,7 @@ final class BrokerZkSessionCredentialsFile {
   private final @Nullable CheckpointFile file;
 
   /**
-   * Creates the store.
+   * Creates a store for the broker's ZooKeeper session ID and password.
    *
    * @param path the file, or null to store nothing
    */

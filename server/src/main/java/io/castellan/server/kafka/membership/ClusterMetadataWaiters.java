@@ -25,7 +25,7 @@ final class ClusterMetadataWaiters {
   }
 
   /**
-   * Waits for an image that satisfies the condition.
+   * Waits until the cluster metadata image satisfies a condition.
    *
    * @param timeoutMs the maximum wait; 0 or less checks only the current image
    * @param onSatisfied runs once, with the first matching image

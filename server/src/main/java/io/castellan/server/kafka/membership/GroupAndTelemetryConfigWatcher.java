@@ -38,7 +38,10 @@ final class GroupAndTelemetryConfigWatcher {
     EntityConfigZnode.KRAFT_ONLY_TYPES.forEach(this::watch);
   }
 
-  /** Handles a watch event and returns whether it was about these configs. */
+  /**
+   * Handles a ZooKeeper watch event. Returns true if the event was about group configs or client
+   * metrics configs.
+   */
   boolean onEvent(String path) {
     for (String type : EntityConfigZnode.KRAFT_ONLY_TYPES) {
       if (path.equals(EntityConfigZnode.ROOT + "/" + type)) {

@@ -58,9 +58,9 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
           new MisparsedZkChrootDetector()
               .clusterId(zooKeeper.apply(transport), literal.zooKeeper());
     }
-    // Keep the stray text in the chroot only if that ZooKeeper path holds a cluster ID that does
-    // not conflict with meta.properties. A different cluster ID may just be left over from an
-    // earlier failed startup.
+    // Treat the extra characters in zookeeper.connect as part of the chroot only if a cluster
+    // exists under that literal path. Its cluster ID must also match the one in meta.properties, if
+    // there is one. A different ID may be left over from a failed startup.
     String stored = config.storedClusterId();
     if (clusterId == null || (stored != null && !stored.equals(clusterId))) {
       return config;

@@ -39,7 +39,8 @@ public final class ClientTelemetryExporter {
     Map<String, Map<MetricLabels, Double>> counters = new TreeMap<>();
     telemetry.forEachSample(
         (id, name, labels, isCounter, value) -> {
-          // A duplicate or reserved label would make Prometheus reject the whole scrape.
+          // Remove duplicate and reserved labels, because they would make Prometheus reject the
+          // whole scrape.
           Map<String, String> uniqueLabels = new TreeMap<>();
           uniqueLabels.put("client_instance_id", id.toString());
           labels.forEach((key, labelValue) -> uniqueLabels.putIfAbsent(sanitize(key), labelValue));

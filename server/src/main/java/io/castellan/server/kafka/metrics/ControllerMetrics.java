@@ -15,7 +15,7 @@ import java.util.function.ToIntFunction;
  * @param image supplies the current image; must be thread-safe
  */
 public record ControllerMetrics(int brokerId, Supplier<ClusterImage> image) {
-  /** Declares the metrics. */
+  /** Registers the {@code KafkaController} metrics. */
   public void declare(MetricRegistry registry) {
     MBeanType type = new MBeanType("kafka.controller", "KafkaController");
     registry.gauge(

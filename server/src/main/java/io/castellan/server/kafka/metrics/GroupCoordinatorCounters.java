@@ -35,7 +35,7 @@ public final class GroupCoordinatorCounters implements GroupMetricsListener {
     rebalances.increment();
   }
 
-  /** Declares the counters as attributes of the group coordinator's MBean. */
+  /** Registers the offset and rebalance counters as attributes of the group coordinator's MBean. */
   public static void declare(MetricSet<GroupCoordinatorCounters> set, MBeanType type) {
     set.counter(
         type.attribute("offset-commit-count", "Offsets committed"), "", c -> c.committed.sum());

@@ -23,7 +23,10 @@ public final class GroupMetrics {
   private static final List<String> STATES =
       List.of("PreparingRebalance", "CompletingRebalance", "Stable", "Empty", "Dead");
 
-  /** A snapshot, with the sequence number of the refresh that produced it. */
+  /**
+   * A snapshot of the consumer group metrics, with a sequence number that tells which of two
+   * snapshots is newer.
+   */
   private record Refreshed(
       long sequence, GroupMetricsSnapshot groups, Map<MetricLabels, Long> lagByTopic) {}
 
@@ -71,7 +74,8 @@ public final class GroupMetrics {
         .gauge(
             MetricDescriptor.of(
                 "kafka_consumergroup_lag",
-                "Records that the group has not consumed yet; absent while the partition has no leader"),
+                "Records that the group has not consumed yet; absent while the partition has no"
+                    + " leader"),
             GroupLag::records);
     registry
         .forEach(() -> latest().lagByTopic.entrySet(), Map.Entry::getKey)
@@ -87,7 +91,8 @@ public final class GroupMetrics {
     CompletableFuture<Void> done = new CompletableFuture<>();
     source.collect(
         groups -> {
-          // Concurrent refreshes can finish out of order.
+          // Concurrent refreshes of the group metrics can finish out of order, so keep the result
+          // of the one that started last.
           latest.accumulateAndGet(
               new Refreshed(sequence, groups, lagByTopic(groups)),
               (current, next) -> next.sequence > current.sequence ? next : current);

@@ -18,10 +18,10 @@ public record GroupMetricsSnapshot(
   /** Supplies snapshots of the group metrics. */
   public interface Source {
     /**
-     * Collects a snapshot from the coordinator and the leaders of the consumed partitions. May be
-     * called from any thread.
+     * Collects the group metrics from the group coordinator and from the leaders of the partitions
+     * that the groups consume. May be called from any thread.
      *
-     * @param callback called once, on a thread that may do slow work
+     * @param callback called once, on a thread that is allowed to do slow work
      */
     void collect(Consumer<GroupMetricsSnapshot> callback);
   }

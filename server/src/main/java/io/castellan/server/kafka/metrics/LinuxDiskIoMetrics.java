@@ -6,7 +6,9 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 
-/** Declares the bytes that this process has read from and written to disks (KIP-551). */
+/**
+ * Registers metrics for the bytes that this process has read from and written to disks (KIP-551).
+ */
 public final class LinuxDiskIoMetrics {
   private static final Path PROC_IO = Path.of("/proc/self/io");
 

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class AdvertisedListenerChecker {
   /**
-   * Number of Metadata requests without any other request after which a client host is reported.
+   * A warning is logged once a client host has sent this many Metadata requests and no other
+   * request, which suggests that it cannot reach the advertised address.
    */
   private static final int METADATA_ONLY_THRESHOLD = 3;
 
@@ -37,7 +38,10 @@ public final class AdvertisedListenerChecker {
   private final Map<InetAddress, Integer> metadataRequestCounts = new ConcurrentHashMap<>();
   private final Set<InetAddress> checkedClients = ConcurrentHashMap.newKeySet();
 
-  /** Creates a checker that is inactive until {@link #onAdvertised} is called. */
+  /**
+   * Creates a checker of advertised listeners. It checks nothing until {@link #onAdvertised} has
+   * supplied an advertised address.
+   */
   public AdvertisedListenerChecker() {}
 
   /**
@@ -60,7 +64,8 @@ public final class AdvertisedListenerChecker {
   }
 
   /**
-   * Checks a client that sent a Metadata request.
+   * Checks whether a client that sent a Metadata request appears unable to reach the advertised
+   * listener address.
    *
    * @param local the broker address that the client connected to
    */

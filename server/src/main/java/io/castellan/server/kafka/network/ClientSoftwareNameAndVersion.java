@@ -76,8 +76,7 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
     return switch (header.apiVersion()) {
       case 1 -> new ClientSoftwareNameAndVersion(JAVA, "~0.11-1.1");
       case 2 -> new ClientSoftwareNameAndVersion(JAVA, "~2.0-2.3");
-      // Many client libraries only ever send ApiVersions version 0, so it does not identify the
-      // library.
+      // The client library cannot be identified, because many libraries send ApiVersions version 0.
       default -> new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "~0.10");
     };
   }

@@ -53,7 +53,7 @@ public final class ConnectionQuotas {
       Map<String, Integer> maxByListener,
       Map<String, Integer> rateByListener,
       @Nullable String interBrokerListener) {
-    /** A config without limits. */
+    /** A config that limits neither the number of connections nor their creation rate. */
     public static final Config NONE =
         new Config(
             Integer.MAX_VALUE,
@@ -77,7 +77,9 @@ public final class ConnectionQuotas {
     this.clock = clock;
   }
 
-  /** Returns an instance without limits. */
+  /**
+   * Returns connection quotas that limit neither the number of connections nor their creation rate.
+   */
   public static ConnectionQuotas none() {
     return new ConnectionQuotas(Config.NONE, Clock.SYSTEM);
   }

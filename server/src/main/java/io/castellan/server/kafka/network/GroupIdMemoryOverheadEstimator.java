@@ -19,15 +19,16 @@ import io.castellan.kafka.protocol.message.WriteShareGroupState;
  */
 final class GroupIdMemoryOverheadEstimator {
   /**
-   * The number of entries, such as partitions, from which a request is charged for holding one copy
-   * of its group ID per entry. With fewer entries, the copies take negligible memory even for the
-   * longest group ID.
+   * The minimum number of entries, such as partitions, that a request must have before the copies
+   * of its group ID count toward its memory estimate. With fewer entries, the copies take
+   * negligible memory even for the longest group ID.
    */
   private static final int MIN_ENTRIES = 64;
 
   /**
-   * The group ID length that the {@link KafkaRequestResourceLimits#BYTES_PER_ENTRY} memory estimate
-   * already allows for. Only longer IDs are charged extra.
+   * The group ID length that is already included in the memory estimate per request entry ({@link
+   * KafkaRequestResourceLimits#BYTES_PER_ENTRY}). Only the length beyond this counts as extra
+   * memory.
    */
   private static final int TYPICAL_ID_LENGTH = 64;
 

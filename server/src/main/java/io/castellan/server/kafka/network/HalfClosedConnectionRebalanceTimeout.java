@@ -40,9 +40,8 @@ final class HalfClosedConnectionRebalanceTimeout {
   private final Codecs codecs;
 
   /**
-   * The connection's most recent JoinGroup and SyncGroup requests, including all that still await a
-   * response. A request that has already completed may safely be timed out, because a second
-   * response to the same request is ignored.
+   * The connection's most recent JoinGroup and SyncGroup requests. Some may already have been
+   * answered. Timing those out is harmless, because a second response to a request is ignored.
    */
   private final ArrayDeque<DelayedRequest> recentRequests = new ArrayDeque<>(0);
 

@@ -25,9 +25,8 @@ final class IdleConnectionTimer extends IdleStateHandler {
   }
 
   /**
-   * Sets a flag for the duration of {@code channelReadComplete}, so that flushes within it do not
-   * reset the idle timer. The socket read has just reset the timer, and most responses are flushed
-   * at this point.
+   * Skips resetting the idle timer for flushes that happen during {@code channelReadComplete}. Most
+   * responses are flushed there, and the socket read has just reset the timer anyway.
    */
   @Override
   public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {

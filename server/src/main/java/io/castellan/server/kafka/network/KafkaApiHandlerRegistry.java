@@ -92,7 +92,7 @@ public final class KafkaApiHandlerRegistry {
     return maxAdvertisedVersions.getOrDefault(served.api(), served.maxVersion());
   }
 
-  /** Returns the entry for an API, or null if it has no handler. */
+  /** Returns the handler and supported versions of an API, or null if it has no handler. */
   public @Nullable ServedApi find(ApiKey api) {
     return table.get(api);
   }

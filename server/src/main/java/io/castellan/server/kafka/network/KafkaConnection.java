@@ -55,8 +55,8 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private static final int MAX_OUTSTANDING_PRODUCE = 256;
 
   /**
-   * The weight of a non-Produce request in the limit on a connection's outstanding requests. A
-   * Produce request has weight 1.
+   * How many Produce requests one request of any other API counts as, in the limit on a
+   * connection's outstanding requests.
    */
   private static final int NON_PRODUCE_WEIGHT = MAX_OUTSTANDING_PRODUCE / MAX_OUTSTANDING;
 
@@ -67,9 +67,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   static final long MAX_OUTSTANDING_BYTES = 16 << 20;
 
   /**
-   * The maximum number of pending event loop tasks that a Produce response waits for. These tasks
-   * send the new records to waiting consumers, and consumer latency takes priority over the
-   * producer's acknowledgement. If more tasks are pending, the Produce response is sent first.
+   * To lower consumer latency, a Produce response lets the event loop's pending tasks run first,
+   * because they send the new records to waiting consumers. If more than this number of tasks are
+   * pending, the Produce response is sent first instead.
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 

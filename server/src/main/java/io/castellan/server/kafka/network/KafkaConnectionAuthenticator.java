@@ -26,9 +26,9 @@ public final class KafkaConnectionAuthenticator {
    * send next.
    */
   private enum State {
-    /** Waiting for a SaslHandshake request. */
+    /** The broker is waiting for the client to send a SaslHandshake request. */
     HANDSHAKE,
-    /** Waiting for tokens in SaslAuthenticate requests. */
+    /** The broker is waiting for the client to send SASL tokens in SaslAuthenticate requests. */
     AUTHENTICATE,
     /** Waiting for SASL tokens that have no request header, as sent by clients before Kafka 1.0. */
     AUTHENTICATE_RAW,
@@ -193,14 +193,17 @@ public final class KafkaConnectionAuthenticator {
   }
 
   /**
-   * Returns a stage that completes when a token should be evaluated, or null if it can be evaluated
-   * now.
+   * Lets the SASL mechanism prepare for evaluating a token from the client. Returns a stage that
+   * completes when the mechanism is ready, or null if the token can be evaluated now.
    */
   public @Nullable CompletionStage<?> prepare(byte[] token) {
     return mechanism == null ? null : mechanism.prepare(token);
   }
 
-  /** Returns why the credential was rejected if the last challenge reported an error, or null. */
+  /**
+   * Returns the reason for the authentication failure if the last SASL challenge sent to the client
+   * reported an error. Otherwise returns null.
+   */
   public @Nullable String pendingFailure() {
     return exchange == null ? null : exchange.pendingFailure();
   }

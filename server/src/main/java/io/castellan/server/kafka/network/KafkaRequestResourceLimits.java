@@ -44,9 +44,9 @@ public record KafkaRequestResourceLimits(
   private static final String MAX_NEW_PARTITIONS_PROPERTY = "castellan.request.max.new.partitions";
 
   /**
-   * Caps the default limit on the entries, such as topics and partitions, in one request. The
-   * default grows with the heap size. The cap is needed because processing each entry takes event
-   * loop time.
+   * The highest default limit on the number of entries, such as topics and partitions, in one
+   * request. The default limit grows with the heap size up to this value. It stops there because
+   * processing each entry takes event loop time.
    */
   private static final int MAX_DEFAULT_ENTRIES = 300_000;
 
@@ -66,15 +66,16 @@ public record KafkaRequestResourceLimits(
   private static final int BYTES_PER_NEW_PARTITION = 8 << 10;
 
   /**
-   * The part of the heap that is set aside for everything other than partitions. The limit on the
-   * partitions that one request may create is computed from the rest.
+   * The heap that is reserved for uses other than partitions. Only the remaining heap counts when
+   * computing how many partitions one request may create.
    */
   private static final long RESERVED_BYTES = 64 << 20;
 
   private static volatile @Nullable KafkaRequestResourceLimits current;
 
   /**
-   * Returns the limits of this process.
+   * Returns the request limits of this process, which are derived from the heap size and system
+   * properties.
    *
    * @throws io.castellan.server.config.ConfigException if a system property is not a positive
    *     number
@@ -131,7 +132,10 @@ public record KafkaRequestResourceLimits(
     };
   }
 
-  /** Returns an error message if a request changes too many resources, or null. */
+  /**
+   * Returns an error message if one request would create or alter more resources, such as topics,
+   * than the limit allows. Otherwise returns null.
+   */
   public @Nullable String checkChanges(int count) {
     return count <= maxChanges
         ? null

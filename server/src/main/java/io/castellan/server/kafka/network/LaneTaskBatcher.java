@@ -70,9 +70,9 @@ public final class LaneTaskBatcher {
     if (++pendingTasks >= MAX_PENDING_TASKS) {
       lanes.forEach(Lane::wake);
       lanes.clear();
-      // Reset the count to 1 rather than 0. At 0, the next task would look like the first of a
-      // socket read and could run on the calling thread. The remaining tasks of this read must run
-      // on the lanes' own threads.
+      // Reset the count to 1, not 0. A count of 0 marks the start of a socket read, and would allow
+      // the event loop to run the next task itself. The remaining tasks of this read must run on
+      // the lanes' own threads.
       pendingTasks = 1;
       runInline = false;
     }

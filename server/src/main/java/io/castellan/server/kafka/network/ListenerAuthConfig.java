@@ -26,7 +26,7 @@ public record ListenerAuthConfig(
   public static final ListenerAuthConfig NONE =
       new ListenerAuthConfig(null, SslPrincipalMapper.parse("DEFAULT"), null);
 
-  /** Returns a copy with a different TLS config. */
+  /** Returns a copy of this listener's authentication config with the given TLS config. */
   public ListenerAuthConfig withTls(ListenerTlsMode newTls) {
     return new ListenerAuthConfig(newTls, principalMapper, sasl);
   }

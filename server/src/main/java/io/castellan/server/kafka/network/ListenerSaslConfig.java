@@ -35,7 +35,7 @@ public record ListenerSaslConfig(
     return maxMs > 0 ? Math.min(maxMs, exchange.lifetimeMs()) : exchange.lifetimeMs();
   }
 
-  /** Stops the background work of the mechanisms. */
+  /** Stops the background work of the listener's SASL mechanisms. */
   @Override
   public void close() {
     mechanisms.forEach(SaslServerMechanism::close);

@@ -26,9 +26,9 @@ public final class QueuedProduceRequestLimiter {
   private final ConcurrentLinkedQueue<Runnable> waiters = new ConcurrentLinkedQueue<>();
 
   /**
-   * Creates the limiter.
+   * Creates a limiter for queued Produce requests.
    *
-   * @param maxBytes 0 or less for no byte limit
+   * @param maxBytes the limit on their total size; 0 or less for no limit
    */
   public QueuedProduceRequestLimiter(int maxRequests, long maxBytes) {
     this.maxRequests = maxRequests;
@@ -41,7 +41,8 @@ public final class QueuedProduceRequestLimiter {
   }
 
   /**
-   * Counts a request until {@link #release}.
+   * Adds a Produce request to the count and total size of queued requests, until {@link #release}
+   * is called.
    *
    * @return whether the request limit or the byte limit has now been reached
    */

@@ -145,8 +145,8 @@ public final class RequestContext {
   }
 
   /**
-   * Returns the size limit of the response if the request has duplicate entries, as recorded by
-   * {@link #onRepeatedResults}. Otherwise returns {@code Integer.MAX_VALUE}.
+   * Returns the extra limit on the response size that applies if the request has duplicate entries;
+   * see {@link #onRepeatedResults}. Returns {@code Integer.MAX_VALUE} if it has none.
    */
   int maxBytesWithRepeats() {
     return repeatsResults

@@ -61,7 +61,10 @@ public final class RequestMetrics {
     }
   }
 
-  /** The requests that are reported under one value of the {@code request} label. */
+  /**
+   * The metrics that are reported for one request type, which is the value of the {@code request}
+   * label.
+   */
   private record RequestType(String name, List<Requests> parts) implements ReadableHistogram {
     @Override
     public SummaryMetricSnapshot read() {
@@ -73,8 +76,8 @@ public final class RequestMetrics {
 
     @Override
     public void advanceWindow() {
-      // A request type that combines several others must not advance their latency windows. Each of
-      // them is also reported separately and advances its own window.
+      // Do not advance the latency histogram's time window for a metric that sums several kinds of
+      // request. Each kind also has its own metric, which advances the window.
       if (parts.size() == 1) {
         parts.get(0).micros.advanceWindow();
       }
@@ -98,7 +101,7 @@ public final class RequestMetrics {
         : clients;
   }
 
-  /** Declares the metrics of all served APIs. */
+  /** Registers the request metrics of every API that the broker serves. */
   static void declare(MetricRegistry registry, List<RequestMetrics> apis) {
     MBeanType type = new MBeanType("kafka.network", "RequestMetrics");
     List<RequestType> requestTypes = apis.stream().flatMap(RequestMetrics::requestTypes).toList();

@@ -24,8 +24,8 @@ final class RequestQuotaUsageTimer {
   }
 
   /**
-   * Starts timing request handling for the request quota, when the first request of a socket read
-   * arrives.
+   * Starts measuring request handling time for the {@code request_percentage} quota. Does nothing
+   * if the measurement is already running or no such quota is set.
    */
   void begin() {
     if (!measuring && quotas.hasQuota(ClientQuotaType.REQUEST_PERCENTAGE)) {

@@ -21,8 +21,8 @@ final class ResponseErrorCounter {
   private static final Set<String> ERROR_FIELDS = Set.of("errorCode", "partitionErrorCode");
 
   /**
-   * For each response record class, its error code fields and its list fields whose elements
-   * contain error codes.
+   * Caches, for each response class, the fields in which to look for errors: error code fields, and
+   * lists whose elements contain error codes.
    */
   private static final ClassValue<VersionedField[]> FIELDS =
       new ClassValue<>() {

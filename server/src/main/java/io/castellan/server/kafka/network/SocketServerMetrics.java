@@ -45,8 +45,8 @@ public final class SocketServerMetrics {
     }
 
     private double openCount() {
-      // Read the count of closed connections first, so that a concurrent close cannot make the
-      // difference negative.
+      // Read the count of closed connections before the count of opened ones, so that a concurrent
+      // close cannot make the number of open connections negative.
       long closedCount = closed.sum();
       return (double) (opened.sum() - closedCount);
     }

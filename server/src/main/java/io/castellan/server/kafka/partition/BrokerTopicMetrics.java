@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Apache Kafka's meter of that name. Thread-safe.
  */
 public final class BrokerTopicMetrics {
-  /** The counters, with their MBean names. */
+  /** The traffic counters that are kept for each topic, with their MBean names. */
   enum Meter {
     MESSAGES_IN(
         "MessagesInPerSec",
@@ -65,8 +65,8 @@ public final class BrokerTopicMetrics {
   private final Map<Meter, LongAdder> counts = new EnumMap<>(Meter.class);
 
   /**
-   * Creates the counters of a topic. If both arguments are null, creates the broker-wide totals
-   * instead.
+   * Creates the produce and fetch counters of a topic. If both arguments are null, the counters are
+   * for the whole broker instead.
    */
   BrokerTopicMetrics(@Nullable String topic, @Nullable BrokerTopicMetrics totals) {
     this.topic = topic;

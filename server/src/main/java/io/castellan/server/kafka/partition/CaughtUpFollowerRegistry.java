@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class CaughtUpFollowerRegistry {
   private record Entry(CaughtUpFollower follower, LogView seenView) {}
 
-  /** Starts as a shared empty list, so that partitions without followers allocate nothing. */
+  /**
+   * The caught-up followers. Initially an immutable empty list, so that a partition without
+   * followers allocates nothing.
+   */
   private List<Entry> entries = List.of();
 
   /**

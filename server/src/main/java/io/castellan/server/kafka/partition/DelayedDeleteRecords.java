@@ -23,7 +23,7 @@ final class DelayedDeleteRecords {
   /** The special offset in a DeleteRecords request that stands for the high watermark. */
   private static final long HIGH_WATERMARK = -1;
 
-  /** A request that waits for the low watermark to reach its offset. */
+  /** A DeleteRecords request that waits until the low watermark reaches the requested offset. */
   private record PendingRequest(long targetOffset, BiConsumer<ErrorCode, Long> callback) {}
 
   private final Partition partition;

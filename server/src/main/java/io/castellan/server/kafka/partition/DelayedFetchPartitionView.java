@@ -2,15 +2,15 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.lane.Lane;
 
-/** The view of a partition that a delayed fetch needs. */
+/** The methods of a partition that a delayed fetch uses to wait for new records. */
 public interface DelayedFetchPartitionView {
 
   /** Returns the lane that owns the partition. */
   Lane lane();
 
   /**
-   * Returns true if the partition's short tasks will not block, so that the caller may run them on
-   * its own thread instead of the lane's. Thread-safe.
+   * Returns true if short tasks on this partition will not block on disk. The caller may then run
+   * them on its own thread instead of handing them to the partition's lane. Thread-safe.
    */
   boolean canRunInline();
 

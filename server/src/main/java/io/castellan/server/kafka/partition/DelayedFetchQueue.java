@@ -57,7 +57,10 @@ final class DelayedFetchQueue {
     parkedFollowers.wakeAll();
   }
 
-  /** Returns the number of queued fetches, including completed ones. */
+  /**
+   * Returns the number of delayed fetches in the queue, including those that have completed but
+   * have not been purged yet.
+   */
   int size() {
     return entries.size();
   }

@@ -52,10 +52,9 @@ public final class DelayedFetchTrigger {
       if (partition.lastStableOffset() == lastStableOffset) {
         return 0;
       }
-      // The last stable offset has advanced, so a transaction has completed. Records that were
-      // between the old last stable offset and the high watermark may now be readable. The byte
-      // counter does not reflect this, so if there were such records, assume that the fetch has
-      // enough data.
+      // The last stable offset has advanced, so records of a completed transaction may have become
+      // readable. The count of new bytes does not include those older records. If the partition had
+      // any, assume that the fetch now has enough data.
       return hadUnstableRecords ? Integer.MAX_VALUE : grownBytes;
     }
   }
@@ -112,13 +111,13 @@ public final class DelayedFetchTrigger {
     return onReady.get() == null;
   }
 
-  /** Wakes the fetch unless it is already done. */
+  /** Wakes the delayed fetch, unless it has already been woken, timed out or cancelled. */
   public void wake() {
     Runnable ready = onReady.getAndSet(null);
     if (ready != null) {
       watches =
-          // Partitions may keep this completed trigger in their queues, so drop the watch list to
-          // free its memory.
+          // A completed fetch may stay in the partitions' queues of delayed fetches, so clear its
+          // list of watched partitions to free memory.
           List.of();
       ready.run();
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DelayedProduceQueue {
 
-  /** A delayed append. */
+  /** An acks=all append that waits for the high watermark to pass its records. */
   private record Entry(long requiredHighWatermark, long deadlineMs, Consumer<ErrorCode> callback) {}
 
   private final Lane lane;

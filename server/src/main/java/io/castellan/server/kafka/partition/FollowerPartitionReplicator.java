@@ -73,7 +73,10 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsView {
     return BACK_OFF;
   }
 
-  /** Returns true if a step has failed and no fetch has succeeded since. Thread-safe. */
+  /**
+   * Returns true if replication from the leader has failed and no fetch has succeeded since.
+   * Thread-safe.
+   */
   boolean hasFailed() {
     return failed;
   }

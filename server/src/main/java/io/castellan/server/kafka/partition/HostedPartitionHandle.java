@@ -82,7 +82,9 @@ public final class HostedPartitionHandle implements DelayedFetchPartitionView {
     return partition.lag();
   }
 
-  /** Returns true if this replica should follow its leader but cannot. */
+  /**
+   * Returns true if this replica is a follower that currently fails to replicate from its leader.
+   */
   public boolean hasReplicationFailed() {
     return partition.hasReplicationFailed();
   }

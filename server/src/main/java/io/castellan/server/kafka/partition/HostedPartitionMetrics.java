@@ -8,8 +8,8 @@ import io.castellan.server.metrics.MetricSet;
 import java.util.function.Predicate;
 
 /**
- * Declares the metrics of the partitions on this broker. They are read from each partition's
- * published state, so they cost nothing between scrapes.
+ * Registers the metrics of the partitions on this broker. The values are computed only when they
+ * are scraped, so they cost nothing in between.
  */
 public final class HostedPartitionMetrics {
   private HostedPartitionMetrics() {}

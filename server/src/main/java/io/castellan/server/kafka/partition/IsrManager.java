@@ -34,7 +34,7 @@ final class IsrManager {
   private long expandBackoffUntilMs = Long.MIN_VALUE;
 
   /**
-   * Creates a manager.
+   * Creates the ISR manager of one partition.
    *
    * @param onIsrUpdate called on the lane when an ISR change is committed or rejected
    */

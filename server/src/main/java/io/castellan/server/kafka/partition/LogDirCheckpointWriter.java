@@ -39,7 +39,10 @@ final class LogDirCheckpointWriter {
 
   private final Set<LogDirectory> refreshing = new HashSet<>();
 
-  /** The callbacks of one call to {@link LogDirCheckpointWriter#refresh}. */
+  /**
+   * The callbacks of a caller that waits for a log directory's checkpoint files to be rewritten;
+   * see {@link LogDirCheckpointWriter#refresh}.
+   */
   private record RefreshRequest(Runnable onWritten, @Nullable Runnable onDiskFull) {}
 
   LogDirCheckpointWriter(LogManager logManager, Lane lane) {
@@ -209,10 +212,11 @@ final class LogDirCheckpointWriter {
       LogDirectory directory, Consumer<Set<LogCheckpointOffsets>> onCollected) {
     List<StorageLane> owners = new ArrayList<>();
     logManager.storageLanes().forEach(owners::add);
-    // The counter needs no synchronization, because only the lane that writes checkpoints updates
-    // it.
+    // This count of the storage lanes that have not reported yet needs no synchronization. Only the
+    // lane that writes checkpoints updates it.
     int[] remaining = {owners.size()};
-    // The set needs no synchronization, because only the lane that writes checkpoints updates it.
+    // This set of log offsets needs no synchronization. Only the lane that writes checkpoints
+    // updates it.
     Set<LogCheckpointOffsets> logOffsets = new HashSet<>();
     for (StorageLane owner : owners) {
       owner

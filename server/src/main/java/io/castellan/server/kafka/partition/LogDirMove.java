@@ -85,7 +85,9 @@ public final class LogDirMove {
     future = log;
   }
 
-  /** Transfers the future log to another lane. Called by the current owner. */
+  /**
+   * Makes another lane the owner of the future log. Must be called by the lane that owns it now.
+   */
   public void transferTo(Lane next) {
     owner = next;
   }
@@ -98,7 +100,7 @@ public final class LogDirMove {
     owner.assertOwner();
   }
 
-  /** Cancels the move. Thread-safe. */
+  /** Cancels the move of this log to another log directory. Thread-safe. */
   public void cancel() {
     cancelled = true;
   }

@@ -45,17 +45,17 @@ public final class LogMaintenanceScheduler {
       long isrCheckMs) {}
 
   /**
-   * The number of bytes appended to a log before its position is saved again as a recovery mark.
-   * After a process crash, recovery scans from the last mark, so it reads at most this many bytes
-   * plus the last few seconds of appends.
+   * The number of bytes appended to a log between two crash recovery checkpoints. After a process
+   * crash, recovery scans from the last checkpoint, so it reads at most this many bytes plus the
+   * last few seconds of appends.
    */
   private static final int RECOVERY_MARK_INTERVAL_BYTES = 4 << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(LogMaintenanceScheduler.class);
 
   /**
-   * The number of recovery marks (saved positions from which crash recovery resumes) written per
-   * task. The limit keeps the lane from being blocked for more than a few milliseconds.
+   * The maximum number of logs whose crash recovery checkpoint is written in one task. The limit
+   * keeps the lane from being blocked for more than a few milliseconds.
    */
   private static final int MARKS_PER_TASK = 10;
 

@@ -478,8 +478,8 @@ public final class Partition {
     }
     if (!result.isAppended()) {
       if (!wasSentForVerification && isVerificationRequired(append)) {
-        // The append is retried once the coordinator has verified its transaction, and only that
-        // attempt counts in the metrics.
+        // Do not count this rejection in the metrics. The append is retried once the coordinator
+        // has verified its transaction, and the retry is counted.
         append.onComplete().accept(result);
       } else {
         reject(append, result);
@@ -537,8 +537,8 @@ public final class Partition {
     try {
       partitionLog.commit(lane.clock().wallClockMs());
     } catch (StorageException e) {
-      // The pending high watermark update can be dropped, because the next follower fetch schedules
-      // it again.
+      // If the write fails, skip any pending high watermark update. The next follower fetch
+      // schedules it again.
       highWatermarkUpdatePending = false;
       fail(staged.takeAll(), onFailure(e));
       return;

@@ -48,7 +48,10 @@ public record PartitionAppendRequest(
     this(records, origin, acks, timeoutMs, leaderEpoch, null, () -> {}, onComplete);
   }
 
-  /** Creates a request that is valid in any leader epoch and needs no transaction verification. */
+  /**
+   * Creates an append request that is valid in any leader epoch and needs no transaction
+   * verification.
+   */
   public PartitionAppendRequest(
       ByteBuf records,
       AppendOrigin origin,

@@ -49,7 +49,7 @@ final class PartitionLogStartupLoader {
   private final AtomicInteger done = new AtomicInteger();
 
   /**
-   * Creates a loader.
+   * Creates a loader that opens the partition logs at startup.
    *
    * @param config the log config to use until the topic configs are known
    */
@@ -133,7 +133,10 @@ final class PartitionLogStartupLoader {
     }
   }
 
-  /** Formats the progress, rate and estimated remaining time for a log line. */
+  /**
+   * Formats a progress message for the loading of partition logs at startup: how many are loaded,
+   * the rate and the estimated remaining time.
+   */
   static String progress(int done, int total, long elapsedMs) {
     String text = "done=" + done + " total=" + total;
     if (done == 0 || elapsedMs <= 0) {

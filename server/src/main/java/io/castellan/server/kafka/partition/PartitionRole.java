@@ -28,7 +28,10 @@ public record PartitionRole(
     List<Integer> addingReplicas,
     List<Integer> removingReplicas) {
 
-  /** The role before the first LeaderAndIsr request. */
+  /**
+   * The state of a replica that is neither leader nor follower yet, because it has not received a
+   * LeaderAndIsr request.
+   */
   static final PartitionRole UNASSIGNED =
       new PartitionRole(
           ErrorCode.NOT_LEADER_OR_FOLLOWER, -1, -1, -1, List.of(), List.of(), List.of(), List.of());
@@ -68,7 +71,10 @@ public record PartitionRole(
         removingReplicas);
   }
 
-  /** Returns a copy that is offline with {@code KAFKA_STORAGE_ERROR}. */
+  /**
+   * Returns a copy of this partition state in which the replica is offline with {@code
+   * KAFKA_STORAGE_ERROR}.
+   */
   PartitionRole offline() {
     return new PartitionRole(
         ErrorCode.KAFKA_STORAGE_ERROR,
@@ -82,8 +88,8 @@ public record PartitionRole(
   }
 
   /**
-   * Returns a copy with no leader or leader epoch, so that a stopped partition can be started again
-   * in the same epoch.
+   * Returns a copy of this partition state without a leader or leader epoch, so that a stopped
+   * partition can be started again in the same epoch.
    */
   PartitionRole stopped() {
     return new PartitionRole(

@@ -45,7 +45,10 @@ final class PendingLogAppends {
     return taken;
   }
 
-  /** Removes and returns all appends. Returns a copy, because their callbacks may append again. */
+  /**
+   * Removes all buffered appends and returns them in a new list. The list is a copy, because the
+   * callback of one append may buffer another.
+   */
   List<Entry> takeAll() {
     List<Entry> taken = List.copyOf(staged);
     staged.clear();

@@ -125,7 +125,8 @@ final class ReplicaDataLossHandler implements PartitionLogEventListener {
   }
 
   /**
-   * Returns true if records were lost and {@link #prepareForRole} has not resolved the loss yet.
+   * Returns true if this replica has lost records and {@link #prepareForRole} has not yet handled
+   * that loss.
    */
   boolean isPending() {
     return firstLostOffset != NONE_LOST;

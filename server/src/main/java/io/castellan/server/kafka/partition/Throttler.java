@@ -81,8 +81,8 @@ public final class Throttler {
   }
 
   /**
-   * Returns how many nanoseconds of waiting would bring the current period's I/O down to the rate
-   * limit, or 0 if it is within the limit.
+   * Returns how many nanoseconds to wait so that the recent I/O rate falls to the limit, or 0 if
+   * the rate is within the limit.
    */
   private double excessNanos(long now) {
     double rate = bytesPerSecond.getAsDouble();

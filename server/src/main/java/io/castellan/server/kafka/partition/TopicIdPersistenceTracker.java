@@ -53,7 +53,10 @@ final class TopicIdPersistenceTracker {
     }
   }
 
-  /** Cancels or completes any pending write, before the log is deleted or moved. */
+  /**
+   * Cancels a pending write of {@code partition.metadata}, or waits for it if it has already
+   * started. Call this before the log is deleted or moved.
+   */
   void cancelPendingWrite() {
     PendingPartitionMetadataFileWrite pending = pendingWrite.get();
     if (pending != null) {

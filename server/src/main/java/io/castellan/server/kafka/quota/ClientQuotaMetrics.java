@@ -8,13 +8,16 @@ import io.castellan.server.metrics.MetricSet;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Declares the metrics of quota usage and throttling. */
+/** Registers the metrics of client quota usage and throttling. */
 public final class ClientQuotaMetrics {
   private record Usage(QuotaEntity entity, double perSecond, double tokens, double throttleMs) {}
 
   private ClientQuotaMetrics() {}
 
-  /** Declares the usage of each entity that was active recently, and the totals per quota type. */
+  /**
+   * Registers the quota metrics: the usage of each recently active user, client ID or IP address,
+   * and the totals per quota type.
+   */
   public static void declare(MetricRegistry registry, ClientQuotaManager quotas) {
     declare(registry, quotas, ClientQuotaType.PRODUCER_BYTE_RATE, "Produce", "byte-rate");
     declare(registry, quotas, ClientQuotaType.CONSUMER_BYTE_RATE, "Fetch", "byte-rate");

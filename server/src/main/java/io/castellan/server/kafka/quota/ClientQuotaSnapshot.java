@@ -140,9 +140,10 @@ public final class ClientQuotaSnapshot {
   }
 
   /**
-   * Returns the connection rate quota of an address, or null.
+   * Returns the connection rate quota of an IP address, or null if it has none.
    *
-   * @param host the name in {@link #hosts()} that resolves to this address, if any
+   * @param host a host name that has a quota and resolves to this address, or null; see {@link
+   *     #hosts()}
    */
   public @Nullable ResolvedQuota findForAddress(InetAddress address, @Nullable String host) {
     String hostAddress = address.getHostAddress();

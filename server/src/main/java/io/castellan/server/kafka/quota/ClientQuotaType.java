@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 public enum ClientQuotaType {
   /** Bytes fetched per second. */
   CONSUMER_BYTE_RATE("consumer_byte_rate", Long.class),
-  /** Percentage of one thread's time, which may exceed 100. */
+  /**
+   * The request handling time that a client may use, as a percentage of one thread's time. It may
+   * exceed 100.
+   */
   REQUEST_PERCENTAGE("request_percentage", Double.class),
   /** Bytes produced per second. */
   PRODUCER_BYTE_RATE("producer_byte_rate", Long.class),
@@ -26,7 +29,7 @@ public enum ClientQuotaType {
     this.type = type;
   }
 
-  /** Returns the config key. */
+  /** Returns the config key of this quota type, such as {@code producer_byte_rate}. */
   public String key() {
     return key;
   }

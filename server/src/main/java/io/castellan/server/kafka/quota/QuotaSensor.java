@@ -43,7 +43,7 @@ final class QuotaSensor {
     rate.add(-amount, nowMs);
   }
 
-  /** Remembers the throttle time that was applied. */
+  /** Stores the time for which the client was last throttled. */
   void onThrottled(long ms) {
     lastThrottleMs = ms;
   }

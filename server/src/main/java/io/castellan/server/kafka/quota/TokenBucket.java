@@ -4,9 +4,9 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * A token bucket for controller mutation quotas (KIP-599). All accumulated tokens may be taken at
- * once, and a request may take more tokens than are left. All clients that share the bucket are
- * then throttled. Thread-safe; the caller supplies the time.
+ * A token bucket for controller mutation quotas (KIP-599). A request may take more tokens than are
+ * left, which makes the token count negative. All clients that share the bucket are throttled while
+ * the count is negative. Thread-safe; the caller supplies the time.
  */
 final class TokenBucket {
   /** The token count, negative if overdrawn, and the time of the last refill. */

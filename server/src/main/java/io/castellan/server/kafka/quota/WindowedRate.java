@@ -61,12 +61,15 @@ public final class WindowedRate {
     this.samples = new AtomicReference<>(new Samples(nowMs, new double[windows]));
   }
 
-  /** Records an amount. A negative amount reverts an earlier one. */
+  /**
+   * Adds usage, such as a number of bytes, to the current sample window. A negative amount cancels
+   * usage that was added earlier.
+   */
   public void add(double amount, long nowMs) {
     samples.updateAndGet(before -> before.advancedTo(nowMs, windowMs).plus(amount));
   }
 
-  /** Returns the current rate. */
+  /** Returns the measured usage per second over the sample windows. */
   public double perSecond(long nowMs) {
     Samples current = Objects.requireNonNull(samples.get()).advancedTo(nowMs, windowMs);
     return current.sum() * 1000.0 / elapsedMs(current, nowMs);

@@ -31,7 +31,10 @@ public record AclFilter(
 
   private static final byte PREFIXED = 4;
 
-  /** Returns whether all codes in the filter are known. */
+  /**
+   * Returns whether this ACL filter's resource type, pattern type, operation and permission type
+   * are all valid protocol codes.
+   */
   public boolean isValid() {
     return (type == ANY || ResourceType.fromCode(type) != null)
         && pattern >= ANY

@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
 public final class DelegationTokenHmacGenerator {
   private final byte[] key;
 
-  /** Creates an instance for the value of {@code delegation.token.secret.key}. */
+  /**
+   * Creates an HMAC generator that uses the value of {@code delegation.token.secret.key} as its
+   * key.
+   */
   public DelegationTokenHmacGenerator(String secretKey) {
     this.key = secretKey.getBytes(StandardCharsets.UTF_8);
   }

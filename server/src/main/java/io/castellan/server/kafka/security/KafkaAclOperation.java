@@ -52,7 +52,7 @@ public enum KafkaAclOperation {
     return code;
   }
 
-  /** Returns the name used in ACL znodes. */
+  /** Returns this operation's name as it is stored in ACL znodes. */
   public String znodeName() {
     return znodeName;
   }

@@ -117,7 +117,7 @@ class InterBrokerClientTest {
   }
 
   @Test
-  void slowLoginDoesNotBlockEventLoopAndReportsItsFailure() throws Exception {
+  void slowSaslLoginDoesNotBlockEventLoop() throws Exception {
     CompletableFuture<Boolean> loginStarted = new CompletableFuture<>();
     CompletableFuture<String> kdc = new CompletableFuture<>();
     SaslClientLogin blockingLogin =

@@ -12,11 +12,10 @@ final class FuzzedBatchCrcFixer {
   private FuzzedBatchCrcFixer() {}
 
   /**
-   * Recomputes the CRC of each batch or legacy message in the buffer, stopping at the first one
-   * with an invalid length field.
+   * Recomputes the CRC of each record batch or legacy message in the buffer.
    *
-   * @param fixLastLength whether to repair that last one too, by setting its length to the number
-   *     of remaining bytes
+   * @param fixLastLength what to do at a batch with an invalid length field: if true, set its
+   *     length to the number of remaining bytes and recompute its CRC; if false, stop there
    */
   static void fixCrcs(ByteBuf entries, boolean fixLastLength) {
     int index = entries.readerIndex();

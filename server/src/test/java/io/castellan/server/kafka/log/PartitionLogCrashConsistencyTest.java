@@ -206,7 +206,7 @@ class PartitionLogCrashConsistencyTest {
    * The first append creates that file, so the next flush must fsync the directory again.
    */
   @Test
-  void firstSegmentFileSurvivesPowerLossWhenLogWasFirstFlushedWhileEmpty() throws Exception {
+  void powerLossKeepsFlushedSegmentFileOfInitiallyEmptyLog() throws Exception {
     FaultyDisk disk = FaultyDisk.over(Files.createDirectory(root.resolve("work")));
     try (PartitionLogFixture test = PartitionLogFixture.create(disk.root())) {
       test.log.flush();

@@ -106,7 +106,10 @@ final class PartitionLogCrashWorkload {
     return opened;
   }
 
-  /** Runs random steps, shuts down cleanly and returns the expected state after each step. */
+  /**
+   * Performs random operations on the log and shuts it down cleanly. Returns the expected contents
+   * of the log after each operation.
+   */
   List<ExpectedState> run(int steps, List<Step> allowedSteps) {
     recordExpectedState();
     for (int i = 0; i < steps; i++) {

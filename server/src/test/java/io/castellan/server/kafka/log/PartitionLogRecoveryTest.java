@@ -241,7 +241,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void recoveryDoesNotRescanBatchesBelowCheckpointInPreallocatedSegment() throws Exception {
+  void recoveryOfPreallocatedSegmentSkipsAlreadyCheckpointedBatches() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "segment.bytes", "100000", "preallocate", "true")) {
       test.appendValues(PartitionLogFixture.NOW, "a");
@@ -295,7 +295,7 @@ class PartitionLogRecoveryTest {
   }
 
   @Test
-  void recoveryIgnoresRecoveryCheckpointWrittenBeforeLogWasTruncated() throws Exception {
+  void recoveryIgnoresCheckpointThatPredatesLogTruncation() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a"), 3);
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "lost"), 3);

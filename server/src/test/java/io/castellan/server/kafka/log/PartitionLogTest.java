@@ -152,7 +152,7 @@ class PartitionLogTest {
   }
 
   @Test
-  void recentlyAppendedRecordsStillCountAsInPageCacheAfterSegmentRoll() throws Exception {
+  void recentRecordsAreAssumedToStayInPageCacheAfterSegmentRoll() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root, "segment.bytes", "16000000")) {
       String large = "x".repeat(900_000);
       for (int i = 0; i < 4; i++) {
@@ -337,7 +337,8 @@ class PartitionLogTest {
       assertTrue(test.files().contains("00000000000000000000.log.deleted"));
       test.deletions.deleteDue(PartitionLogFixture.NOW + 18_000 + 60_002);
       assertFalse(test.files().contains("00000000000000000000.log.deleted"));
-      // The file is deleted, but the slice that retains it can still read it.
+      // The segment file has been deleted, but a read that started earlier still holds it open and
+      // can read it.
       assertTrue(PartitionLogFixture.bytes(retainedSlice).length > 0);
       assertEquals(
           ErrorCode.OFFSET_OUT_OF_RANGE,

@@ -127,7 +127,7 @@ final class BrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void controllerUsesExistingPartitionStateZnodeOfNewlyCreatedTopic() throws Exception {
+  void controllerKeepsLeaderEpochFromPreexistingPartitionStateZnode() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     String state =
         "{\"controller_epoch\":1,\"leader\":3,\"version\":1,\"leader_epoch\":7,\"isr\":[3]}";

@@ -64,7 +64,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void removesUserWhoseConfigZnodeIsGoneAfterSessionExpiry() throws Exception {
+  void reloadAfterSessionExpiryRemovesConfigOfDeletedUser() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     Map<String, String> credential = Map.of("SCRAM-SHA-256", "credential");
     for (String user : List.of("deleted", "CN%3Dkept", "unparsable")) {
@@ -83,7 +83,7 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void retentionConfigsStayInEffectIfZnodesAreMissingAfterSessionExpiry() throws Exception {
+  void brokerKeepsRetentionConfigsIfZooKeeperLosesConfigZnodes() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     assertEquals(ErrorCode.NONE, createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(3)))));
     awaitImage(broker, image -> leads(image, "t", 0));

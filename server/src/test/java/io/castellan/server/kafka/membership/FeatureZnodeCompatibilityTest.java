@@ -37,8 +37,7 @@ final class FeatureZnodeCompatibilityTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void warnsWhenConfiguredInterBrokerProtocolIsNewerThanClustersFeatureZnodeFormat()
-      throws Exception {
+  void warnsIfInterBrokerProtocolVersionIsNewerThanCluster() throws Exception {
     put("/feature", "{\"features\":{},\"version\":1,\"status\":1}");
     Logger logger = (Logger) LoggerFactory.getLogger(KafkaZnodeFormatSelector.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();

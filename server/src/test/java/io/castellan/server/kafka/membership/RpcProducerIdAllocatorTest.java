@@ -103,7 +103,10 @@ class RpcProducerIdAllocatorTest {
     return response.array();
   }
 
-  /** Responds to the next request and returns its API key. */
+  /**
+   * Acts as the controller: reads the next request from the socket, responds with the given body,
+   * and returns the request's API key.
+   */
   private static short respond(Socket socket, byte[] body) throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     byte[] request = in.readNBytes(in.readInt());

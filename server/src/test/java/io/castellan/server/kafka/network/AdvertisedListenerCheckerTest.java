@@ -46,7 +46,7 @@ class AdvertisedListenerCheckerTest {
   }
 
   @Test
-  void warnsOnceWhenClientOnlySendsMetadataRequests() throws Exception {
+  void warnsOnceIfClientGetsMetadataButNeverReachesAdvertisedAddress() throws Exception {
     checker.onAdvertised("PLAINTEXT", "192.0.2.1", 9092);
     sendMetadata("10.0.0.7", "10.0.0.1", 9092);
     sendMetadata("10.0.0.7", "10.0.0.1", 9092);

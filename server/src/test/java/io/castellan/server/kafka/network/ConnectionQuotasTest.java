@@ -34,7 +34,7 @@ class ConnectionQuotasTest {
   }
 
   @Test
-  void fullListenerDoesNotBlockOtherListeners() {
+  void listenerAtMaxConnectionsDoesNotBlockOtherListeners() {
     ConnectionQuotas quotas = newQuotas(NO_LIMIT, NO_LIMIT, Map.of("A", 1), null);
     ConnectionAcceptThrottle full = quotas.newListenerGate("A", () -> resumed.add("A"));
     ConnectionAcceptThrottle other = quotas.newListenerGate("B", () -> resumed.add("B"));

@@ -62,7 +62,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void largeRequestsShareMemoryLimitButSingleRequestIsAlwaysAdmitted() throws Exception {
+  void concurrentLargeRequestsAreRejectedAboveSharedMemoryLimit() throws Exception {
     limiter.reserveRequest(7_000_000, limits);
     assertTrue(
         assertThrows(
@@ -75,7 +75,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void requestLimitsScaleWithHeapUnlessOverriddenByValidSystemProperty() {
+  void requestLimitsScaleWithHeapSizeUnlessOverridden() {
     assertEquals(262_144, limits.client().maxEntries());
     assertEquals(
         300_000, KafkaRequestResourceLimits.of(name -> null, 1024 * MIB).client().maxEntries());
@@ -95,14 +95,13 @@ class LargeMessageMemoryLimiterTest {
   }
 
   @Test
-  void maxPartitionsCreatedPerRequestIsLowerOnSmallHeap() {
+  void smallHeapLimitsHowManyPartitionsOneRequestMayCreate() {
     KafkaRequestResourceLimits small = KafkaRequestResourceLimits.of(name -> null, 128 * MIB);
     assertEquals(8192, small.maxNewPartitions());
   }
 
   @Test
-  void errorResponseToOversizedRequestIsEncodableForEveryApiWithTopLevelErrorCode()
-      throws Exception {
+  void errorResponsesToOversizedRequestsCanBeEncodedAndDecoded() throws Exception {
     int encoded = 0;
     for (ApiKey api : ApiKey.values()) {
       Class<? extends Record> type =

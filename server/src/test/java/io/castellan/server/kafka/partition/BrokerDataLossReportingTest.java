@@ -93,14 +93,14 @@ class BrokerDataLossReportingTest {
   }
 
   @Test
-  void replacedDiskFlagsDataLoss() {
+  void replacedDiskIsReportedAsPossibleDataLoss() {
     restartTwiceWithoutController(List.of(new TopicPartition("t", 0)));
     assertPossibleDataLoss(true);
     assertPossibleDataLoss(false);
   }
 
   @Test
-  void replacedDiskFlagsDataLossAlthoughItWasFormattedForAKraftStyleConfig() throws Exception {
+  void replacementDiskFormattedForKraftIsReportedAsPossibleDataLoss() throws Exception {
     Files.writeString(
         root.resolve(KraftMetaProperties.FILE),
         KraftMetaProperties.NONE.ownedBy(1, "cluster", "metadata", List.of()).text());
@@ -165,8 +165,7 @@ class BrokerDataLossReportingTest {
    * would be mistaken for a host crash.
    */
   @Test
-  void uncleanShutdownOfApacheKafkaIsNotMistakenForHostCrashWhenCastellanRestarts()
-      throws Exception {
+  void apacheKafkaCrashBetweenCastellanRunsIsNotReportedAsDataLoss() throws Exception {
     assertPossibleDataLoss(false);
     new ReplicaManagerFixture(List.of(root), Map.of()).close();
     Files.delete(root.resolve(CLEAN_SHUTDOWN_FILE));

@@ -71,7 +71,7 @@ class DelayedFetchTriggerTest {
   }
 
   @Test
-  void completedMultiPartitionFetchesDoNotAccumulateInIdlePartitionsQueue() {
+  void completedDelayedFetchesDoNotAccumulateOnIdlePartition() {
     for (int i = 0; i < 10_000; i++) {
       start(1, -1);
       first.append(1);

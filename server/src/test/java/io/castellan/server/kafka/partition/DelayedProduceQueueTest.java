@@ -16,7 +16,7 @@ class DelayedProduceQueueTest {
   private final List<String> results = new ArrayList<>();
 
   @Test
-  void completesAppendWhenHighWatermarkPassesIt() {
+  void delayedProduceCompletesWhenHighWatermarkReachesItsOffset() {
     await("a", 10, 1000);
     await("b", 20, 1000);
 
@@ -30,7 +30,7 @@ class DelayedProduceQueueTest {
   }
 
   @Test
-  void timesOutAppendExactlyOnce() {
+  void delayedProduceThatTimesOutIsCompletedOnlyOnce() {
     await("slow", 10, 500);
     await("patient", 20, 2000);
 

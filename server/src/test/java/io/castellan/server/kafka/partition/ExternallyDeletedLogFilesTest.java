@@ -92,7 +92,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void offsetsAreNotReusedWhenActiveSegmentFileIsDeletedBeforeBrokerOpensIt() throws Exception {
+  void externallyDeletingActiveSegmentDoesNotCauseOffsetReuse() throws Exception {
     fill();
     try (ReplicaManagerFixture broker = start()) {
       broker.becomeLeader(PARTITION, 2);
@@ -125,8 +125,7 @@ class ExternallyDeletedLogFilesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void replicaThatLostSegmentRefusesLeadershipAcrossRestartsUntilItTruncatesAsFollower(
-      boolean killed) throws Exception {
+  void replicaThatLostSegmentStillRefusesLeadershipAfterRestart(boolean killed) throws Exception {
     fill();
     ReplicaManagerFixture first = start();
     first.becomeLeader(PARTITION, 2, BOTH_REPLICAS, BOTH_REPLICAS);
@@ -211,7 +210,7 @@ class ExternallyDeletedLogFilesTest {
         "one-0/partition.metadata",
         "one-0/leader-epoch-checkpoint"
       })
-  void zeroedMetadataFileIsRebuiltAndOneWarningIsLogged(String name) throws Exception {
+  void zeroFilledMetadataFileIsRebuiltWithOneWarning(String name) throws Exception {
     fill();
     Files.write(root.resolve(name), new byte[32]);
     for (int warnings = 1; warnings >= 0; warnings--) {
@@ -242,7 +241,7 @@ class ExternallyDeletedLogFilesTest {
   }
 
   @Test
-  void topicIdMismatchRenamesLogToStrayOnlyIfLeaderAndIsrMarksPartitionNew() throws Exception {
+  void newPartitionRenamesOldLogWithDifferentTopicIdToStray() throws Exception {
     fill();
     try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
         ReplicaManagerFixture broker = start()) {

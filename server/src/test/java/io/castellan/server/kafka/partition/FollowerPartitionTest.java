@@ -84,7 +84,7 @@ class FollowerPartitionTest {
   }
 
   @Test
-  void followerCountsAsFailedFromInvalidRecordsUntilTheNextValidFetch() throws Exception {
+  void followerReportsReplicationFailureUntilLeaderSendsValidRecords() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionProxy> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {

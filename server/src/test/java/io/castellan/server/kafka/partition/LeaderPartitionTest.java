@@ -161,7 +161,7 @@ class LeaderPartitionTest {
    * append. Otherwise an acks=all append would wait for the follower's fetch to time out.
    */
   @Test
-  void appendWakesWaitingFollowerEvenAfterLogStartOffsetChanged() throws Exception {
+  void appendWakesDelayedFollowerFetchAfterDeleteRecords() throws Exception {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.append(ORDERS, "one");
     fetch(8, 1);
@@ -233,7 +233,7 @@ class LeaderPartitionTest {
    * records.
    */
   @Test
-  void missingPartitionLogIsReportedAtErrorLevelOnlyIfReplicaIsAloneInIsr() {
+  void missingReplicaIsLoggedAsErrorOnlyForLastIsrMember() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     Logger logger = (Logger) LoggerFactory.getLogger(ReplicaManager.class);
     ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -251,7 +251,7 @@ class LeaderPartitionTest {
   }
 
   @Test
-  void replicaOnReplacedDiskMayBecomeLeaderAfterFollowingAnotherLeader() {
+  void replicaWithReplacedDiskMayLeadAfterItHasBeenFollower() {
     broker.directories.verifyAndWriteMetaProperties(SELF, "cluster", List.of(ORDERS), 0);
     List<Integer> both = List.of(SELF, 8);
     assertEquals(ErrorCode.NONE, broker.applyLeaderAndIsr(ORDERS, 8, 4, List.of(8), both));

@@ -240,7 +240,7 @@ class LogDirFailureTest {
    * segment because the disk is full.
    */
   @Test
-  void acknowledgesAppendsWrittenBeforeRollHitsFullDisk() throws Exception {
+  void appendsWrittenBeforeFailedSegmentRollAreAcknowledged() throws Exception {
     FaultyDisk disk = FaultyDisk.over(root);
     Map<String, String> smallSegments = Map.of("segment.bytes", "500");
     try (ReplicaManagerFixture broker =

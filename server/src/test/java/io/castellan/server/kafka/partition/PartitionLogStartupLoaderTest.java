@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class PartitionLogStartupLoaderTest {
   @Test
-  void progressReportsRateAndRemainingTime() {
+  void logLoadingProgressMessageShowsRateAndRemainingTime() {
     assertEquals(
         "done=50 total=200 perSecond=10 secondsLeft=15",
         PartitionLogStartupLoader.progress(50, 200, 5_000));

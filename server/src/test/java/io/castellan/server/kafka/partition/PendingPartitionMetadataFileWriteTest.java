@@ -48,7 +48,7 @@ class PendingPartitionMetadataFileWriteTest {
    * topic id to partition.metadata is still pending.
    */
   @Test
-  void failedPartitionMetadataFileWriteIsNotRetriedOnceCancelled() throws Exception {
+  void cancellingFailedWriteOfPartitionMetadataFileStopsRetries() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     disk.setFreeSpace(0);
     PendingPartitionMetadataFileWrite pendingWrite =
@@ -61,7 +61,7 @@ class PendingPartitionMetadataFileWriteTest {
   }
 
   @Test
-  void cancelBeforeWriteDoesNoDiskIo() throws Exception {
+  void cancelledWriteOfPartitionMetadataFileDoesNoDiskIo() throws Exception {
     FaultyDisk disk = FaultyDisk.over(directory);
     PendingPartitionMetadataFileWrite pendingWrite =
         new PendingPartitionMetadataFileWrite(disk.root(), ID);

@@ -25,7 +25,7 @@ class ThrottlerTest {
   }
 
   @Test
-  void stopInterruptsSleep() throws Exception {
+  void stoppingThrottlerWakesSleepingThread() throws Exception {
     Throttler throttler = new Throttler(() -> 1, clock::nanoTime);
     CountDownLatch start = new CountDownLatch(1);
     Thread cleaner =

@@ -103,7 +103,7 @@ class ClientQuotaManagerTest {
   }
 
   @Test
-  void hostNameQuotaAppliesUnlessAddressHasItsOwnIpQuota() throws Exception {
+  void ipAddressQuotaOverridesHostNameQuota() throws Exception {
     String key = ClientQuotaType.CONNECTION_CREATION_RATE.key();
     InetAddress firstAddress = InetAddress.getByName("10.0.0.1");
     InetAddress secondAddress = InetAddress.getByName("10.0.0.2");

@@ -21,8 +21,8 @@ final class ConnectedClientsReport {
   private static final String KEY = "castellan.connected.clients";
 
   /**
-   * The maximum length of the report. A string in the non-flexible protocol versions holds at most
-   * 32,767 bytes.
+   * The maximum length of the text that lists the connected clients. It must fit in a Kafka
+   * protocol string, which holds at most 32,767 bytes in non-flexible versions.
    */
   private static final int MAX_LENGTH = 30_000;
 
@@ -35,8 +35,9 @@ final class ConnectedClientsReport {
   }
 
   /**
-   * Returns the report, which has one {@code listener,name,version,connections} line for each
-   * client software. If it is too long, the least used software is summed up in a last line.
+   * Returns the list of connected clients, with one {@code listener,name,version,connections} line
+   * per client library and version. If the list is too long, the libraries with the fewest
+   * connections are combined into one last line.
    *
    * @throws InvalidAdminRequestException if the client may not describe the cluster
    */

@@ -31,7 +31,7 @@ final class BrokerMetadataReadinessTracker {
   private volatile boolean metadataReceived;
 
   /**
-   * Creates a tracker.
+   * Creates a tracker that detects when this broker has enough metadata to serve clients.
    *
    * @param partitions the partitions that this broker currently hosts
    */

@@ -31,7 +31,7 @@ public final class LeaderAndIsrHandler
    */
   private static final int FIRST_WITH_IS_NEW = 1;
 
-  /** The first version whose response identifies topics by ID. */
+  /** The first LeaderAndIsr version whose response identifies topics by ID. */
   private static final int FIRST_WITH_TOPIC_IDS = 5;
 
   /** A partition and the pending result of applying its state. */

@@ -30,9 +30,9 @@ public final class CatchUpFetchThrottler implements Executor {
   static final long TAIL_READER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The limit on the token bucket's balance of sending time, in both directions. The upper limit
-   * prevents a burst of chunks after the event loop has stalled. The lower limit keeps one
-   * unusually slow send from delaying later chunks for long.
+   * The most sending time that the token bucket can save up or owe. Limiting the savings prevents a
+   * burst of chunks after the event loop has stalled. Limiting the debt keeps one unusually slow
+   * send from delaying later chunks for long.
    */
   static final long MAX_CREDIT_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 

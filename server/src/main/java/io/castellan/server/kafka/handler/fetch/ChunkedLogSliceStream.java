@@ -58,8 +58,8 @@ final class ChunkedLogSliceStream implements RecordsPayload, RecordsStream, Stre
   }
 
   /**
-   * Returns a stream of file regions, each sent when the scheduler allows. Takes ownership of the
-   * slice.
+   * Returns a rate-limited stream that sends a log slice in chunks, one Netty file region each time
+   * the scheduler runs its task. Takes ownership of the slice.
    */
   static ChunkedLogSliceStream paced(LogSegmentSlice slice, Executor scheduler) {
     return new ChunkedLogSliceStream(slice, scheduler, PACED_CHUNK_BYTES, false);

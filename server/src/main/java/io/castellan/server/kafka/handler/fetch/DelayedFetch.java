@@ -210,7 +210,10 @@ final class DelayedFetch {
     context.closeHooks().addInputClosedHook(onInputClosed);
   }
 
-  /** Ends the delay early because the client has half-closed the connection and may be gone. */
+  /**
+   * Makes the delayed fetch stop waiting for records, because the client has half-closed the
+   * connection and may be gone.
+   */
   private void expire() {
     deadlineNanos = System.nanoTime();
     if (trigger != null) {

@@ -137,8 +137,8 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   }
 
   /**
-   * Returns whether the reader has another batch to down-convert. If it has none, the first
-   * converted chunk already holds all records to send for the partition.
+   * Advances to the next record batch in the log slice and returns whether there is one left to
+   * down-convert.
    */
   private static boolean hasMore(LogSliceBatchReader entries) {
     try {
@@ -200,9 +200,9 @@ public final class DownConvertedLogSlice implements RecordsPayload, RecordsStrea
   public Object transfer(int frameBytes) {
     ByteBuf first = firstChunk;
     if (first == null || first.readableBytes() < size || size > CHUNK_BYTES) {
-      // Stream the records in chunks, unless they all fit in one small chunk that is already
-      // converted. Until the stream hands over its first chunk, that chunk counts against the
-      // memory limit for down-conversion.
+      // Send the records as a stream of chunks, because they are not all in one small, already
+      // converted chunk. Any converted first chunk counts against the memory limit for
+      // down-conversion until it is sent.
       return this;
     }
     clearFirstChunk();

@@ -40,8 +40,8 @@ public final class FetchContext {
     this.sessions = sessions;
     this.error = error;
     this.session = session;
-    // Store the follower flag instead of the request, because a delayed fetch must not keep the
-    // whole request in memory.
+    // Store only whether the request came from a follower, not the request itself. A delayed fetch
+    // must not keep the whole request in memory.
     this.follower = FetchSessionCache.isFollower(request);
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;

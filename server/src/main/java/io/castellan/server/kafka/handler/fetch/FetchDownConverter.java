@@ -29,8 +29,9 @@ final class FetchDownConverter {
   }
 
   /**
-   * Down-converts a slice. If it holds nothing that the client can use, such as only transaction
-   * markers, continues with the following data, up to the limit of the isolation level.
+   * Down-converts a log slice for an old client. If the slice has no usable records, for example
+   * only transaction markers, the following log data is converted instead, as far as the isolation
+   * level allows.
    *
    * @param result the partition result that the slice belongs to
    * @param firstSlice the slice; this method takes ownership of it

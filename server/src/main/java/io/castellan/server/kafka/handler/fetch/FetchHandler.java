@@ -126,7 +126,8 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
         cache.metric("NumIncrementalFetchPartitionsCached", "Partitions in all fetch sessions"),
         () -> (long) sessions.partitionCount());
 
-    // Both kinds of delayed operation share each metric name, so they are declared together.
+    // Delayed Fetch and delayed Produce requests use the same purgatory metric names with different
+    // labels, so both are registered here.
     Map<String, IntSupplier> delayed =
         Map.of(
             "Fetch", () -> Math.max(0, delayedCount.intValue()),
@@ -166,7 +167,7 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
     return limits.maxBytes();
   }
 
-  /** Returns the scheduler that the fetches of one event loop share. */
+  /** Returns the event loop's throttler for fetches that read old data from disk. */
   CatchUpFetchThrottler backfillScheduler(EventExecutor loop) {
     return schedulersByLoop.computeIfAbsent(loop, this::newBackfillScheduler);
   }

@@ -222,11 +222,16 @@ final class FetchPartitionsReader {
     return deferredReads.isEmpty();
   }
 
-  /** Performs the deferred reads. May block on disk, so it must not run on an event loop. */
+  /**
+   * Reads the partitions that the event loop skipped because reading them might block on disk. Must
+   * not run on an event loop.
+   */
   void readDeferred() {
     for (DeferredRead entry : deferredReads) {
       PartitionFetchResult result =
-          entry.view.isTruncatedSince() // Leadership was lost while the read was queued.
+          // The log was truncated while this read was queued, which means that the broker has lost
+          // leadership.
+          entry.view.isTruncatedSince()
               ? PartitionFetchResult.failed(
                   entry.topic, entry.target, ErrorCode.NOT_LEADER_OR_FOLLOWER)
               : requireNonNull(readLog(entry.topic, entry.target, entry.view, true));
@@ -303,7 +308,10 @@ final class FetchPartitionsReader {
     return Math.max(0, availableBytes - slice.sizeInBytes());
   }
 
-  /** Returns the error if a client of this version cannot read the partition's format, or NONE. */
+  /**
+   * Checks that the client's Fetch version supports the topic's compression codec and message
+   * format. Returns {@code NONE} if it does, otherwise the error to send.
+   */
   private ErrorCode checkFormatSupport(HostedPartitionHandle partition) {
     if (context.version() < FIRST_WITH_ZSTD
         && partition.config().compressionType().equals(Compression.ZSTD.codecName())) {
@@ -395,14 +403,14 @@ final class FetchPartitionsReader {
   }
 
   /**
-   * Returns the partitions to watch for new records while the fetch is delayed. A partition is left
-   * out if the follower has all its records and knows its high watermark. Such a partition is
-   * marked as idle in the fetch session, so that later fetches skip it.
+   * Returns the partitions to watch for new records while the fetch is delayed. Partitions on which
+   * a follower is fully up to date are handed to the fetch session instead. The session skips them
+   * in later fetches until they change.
    */
   List<DelayedFetchTrigger.Watch> watches() {
     if (caughtUp.isEmpty()) {
-      // Nothing needs filtering if no partition is caught up. This is always the case for a
-      // consumer's fetch, because only followers are tracked as caught up.
+      // If the client has caught up on no partition, watch all partitions for new records.
+      // Consumers always take this path, because only followers are tracked as caught up.
       return watches;
     }
     List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate =
@@ -436,7 +444,7 @@ final class FetchPartitionsReader {
     results.forEach(PartitionFetchResult::release);
   }
 
-  /** Builds the response, which takes ownership of the slices. */
+  /** Builds the Fetch response, which takes ownership of the log slices that were read. */
   Fetch.Response response() {
     CurrentLeaderHintCollector hints =
         new CurrentLeaderHintCollector(partitions, context.listenerName(), context.version() >= 16);

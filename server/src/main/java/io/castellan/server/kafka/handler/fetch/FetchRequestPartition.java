@@ -20,8 +20,8 @@ public final class FetchRequestPartition {
   private long logStartOffset = NOT_SENT;
 
   /**
-   * The fetch session's queue of partitions that must be read again. This partition is added to
-   * that queue when it changes after being idle. Null if the partition is not in a session.
+   * The queue through which this partition tells its fetch session that it has changed and must be
+   * read again. Null if the partition is not in a fetch session.
    */
   private volatile @Nullable FetchSessionChangedPartitionQueue wakeups;
 

@@ -28,9 +28,10 @@ final class FetchSessionChangedPartitionQueue {
   }
 
   /**
-   * Queues an idle partition that has changed and must be read again.
+   * Queues a partition that the fetch session was skipping as idle, because the partition has
+   * changed and must be read again.
    *
-   * @param hasRecords whether a delayed fetch should be completed for it
+   * @param hasRecords whether the change is new records, in which case a delayed fetch is woken
    */
   void add(FetchRequestPartition partition, boolean hasRecords) {
     woken.add(partition);

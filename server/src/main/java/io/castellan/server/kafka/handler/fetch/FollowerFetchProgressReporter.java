@@ -82,11 +82,11 @@ final class FollowerFetchProgressReporter {
   }
 
   /**
-   * A partition on which the follower is caught up: its fetch offset and the high watermark both
-   * equal the log end offset. No producer is waiting for this follower.
+   * A partition on which the follower is caught up: the fetch offset and the high watermark both
+   * equal the log end offset.
    *
-   * @param watch wakes a delayed fetch when new records arrive; used only if the fetch session
-   *     cannot mark the partition as idle and skip it
+   * @param watch wakes the follower's delayed fetch when new records arrive. It is not needed if
+   *     the fetch session tracks changes to this partition itself.
    */
   record CaughtUpPartition(
       FetchRequestPartition target,
@@ -150,8 +150,8 @@ final class FollowerFetchProgressReporter {
 
   private static void runOnLane(HostedPartitionHandle partition, Runnable task) {
     if (partition.canRunInline()) {
-      // Run the task on the calling thread to avoid a thread handoff, because producers with
-      // acks=all are waiting for the follower's progress.
+      // Run the task on the calling thread, which is faster than handing it to the lane's thread.
+      // Latency matters here, because acks=all producers are waiting for the follower's progress.
       partition.lane().executeInline(task);
     } else {
       partition.lane().execute(task);

@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Reads a log slice into memory entry by entry, through a 32 KiB window that grows for a larger
- * entry. Not thread-safe.
+ * Reads the record batches of a log slice into memory one at a time. It uses a 32 KiB buffer, which
+ * grows if a batch is larger. Not thread-safe.
  */
 final class LogSliceBatchReader {
   private static final int WINDOW_BYTES = 32 * 1024;

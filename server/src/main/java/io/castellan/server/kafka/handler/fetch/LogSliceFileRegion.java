@@ -13,7 +13,7 @@ import io.netty.channel.DefaultFileRegion;
 final class LogSliceFileRegion extends DefaultFileRegion implements Streamable {
   private final LogSegmentSlice slice;
 
-  /** Creates a region that takes ownership of the slice. */
+  /** Creates a Netty file region for a log slice, and takes ownership of the slice. */
   LogSliceFileRegion(LogSegmentSlice slice) {
     super(slice.channel(), slice.position(), slice.sizeInBytes());
     this.slice = slice;

@@ -30,7 +30,7 @@ public final class ZeroCopyFetchRecords implements RecordsPayload {
   private final LogSegmentSlice slice;
   private final ByteBufAllocator allocator;
 
-  /** Creates a payload that takes ownership of the slice. */
+  /** Creates the records of a Fetch response from a log slice, and takes ownership of the slice. */
   public ZeroCopyFetchRecords(LogSegmentSlice slice) {
     this(slice, PooledByteBufAllocator.DEFAULT);
   }
@@ -55,7 +55,10 @@ public final class ZeroCopyFetchRecords implements RecordsPayload {
     return buffer;
   }
 
-  /** Reads the records into a buffer. Returns null if the read fails or memory is exhausted. */
+  /**
+   * Copies the fetched records from the segment file into a buffer. Returns null if the read fails
+   * or memory is exhausted.
+   */
   private @Nullable ByteBuf readIntoBuffer() {
     ByteBuf buffer = null;
     try {

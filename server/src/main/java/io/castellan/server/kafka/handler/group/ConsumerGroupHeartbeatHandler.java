@@ -38,9 +38,9 @@ public final class ConsumerGroupHeartbeatHandler
   private final Supplier<String> memberIds;
 
   /**
-   * Creates the handler.
+   * Creates the ConsumerGroupHeartbeat handler.
    *
-   * @param memberIds generates IDs for members that send none
+   * @param memberIds generates a member ID when the request contains none
    */
   public ConsumerGroupHeartbeatHandler(
       CoordinatorRouter<GroupCoordinatorShard> groups, Supplier<String> memberIds) {

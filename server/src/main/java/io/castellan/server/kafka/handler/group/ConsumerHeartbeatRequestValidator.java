@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * Validates the fields of a ConsumerGroupHeartbeat request that do not depend on the group's state.
  */
 final class ConsumerHeartbeatRequestValidator {
-  /** From this version on, members generate their own IDs. */
+  /** The first ConsumerGroupHeartbeat version in which members generate their own member IDs. */
   private static final int CLIENT_MEMBER_IDS_SINCE = 1;
 
   private static final int JOIN_EPOCH = 0;

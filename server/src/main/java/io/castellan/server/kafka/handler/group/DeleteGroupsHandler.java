@@ -61,7 +61,10 @@ public final class DeleteGroupsHandler
     }
   }
 
-  /** Records one group's result, and sends the response after the last one. */
+  /**
+   * Records the result of deleting one group. Sends the DeleteGroups response once all groups have
+   * a result.
+   */
   private static void finish(
       ErrorCode error,
       int resultIndex,

@@ -82,8 +82,9 @@ public final class JoinGroupHandler
             responder.send(
                 encode(ClassicJoinGroupResult.forError(error, request.memberId()), version));
     if (request.groupInstanceId() == null) {
-      // A dynamic member's join usually just waits for the other members, so it is cheap enough to
-      // run on the calling thread if the coordinator's lane is idle.
+      // A JoinGroup without a group instance ID does little work, because it usually just waits for
+      // the other members. It may therefore run on the calling thread if the coordinator's lane is
+      // idle.
       groups.submitBrief(request.groupId(), task, onError);
     } else {
       // A static member's JoinGroup may write the whole group's metadata, which is too slow to run

@@ -114,7 +114,10 @@ public final class OffsetFetchHandler
     PARTITIONS
   }
 
-  /** Looks up each group in its own shard, and sends the response after the last one. */
+  /**
+   * Fetches each group's offsets from the coordinator shard that owns the group. Sends the
+   * OffsetFetch response once all groups have a result.
+   */
   private void fetchGroups(
       RequestContext context,
       OffsetFetch.Request request,

@@ -52,7 +52,10 @@ final class EncodedTopicMetadataCache {
   private record EncodedTopic(TopicImage topic, byte[] bytes) {}
 
   private record EncodedTopicList(Map<String, TopicImage> topics, ByteBuf bytes) {
-    /** Returns a retained duplicate of the buffer, or null if it has already been released. */
+    /**
+     * Returns a retained duplicate of the buffer with the encoded topics, or null if that buffer
+     * has already been released.
+     */
     @Nullable ByteBuf retainedDuplicateOrNull() {
       try {
         return bytes.retainedDuplicate();
@@ -62,7 +65,10 @@ final class EncodedTopicMetadataCache {
     }
   }
 
-  /** The topics of a response. A cached topic exists and is authorized, so it has no error. */
+  /**
+   * The topic list of a Metadata response that is built from cached entries. Only existing topics
+   * that the client may describe are cached, so their error code is always NONE.
+   */
   private abstract static class TopicList extends WrittenList<Topic>
       implements LazyResponseEntries {
     @Override
@@ -167,7 +173,10 @@ final class EncodedTopicMetadataCache {
     }
   }
 
-  /** The cached topics of one listener and version, valid while the live brokers are unchanged. */
+  /**
+   * The encoded topic metadata that is cached for one listener and one Metadata version. It is
+   * valid as long as the live brokers do not change.
+   */
   private final class CacheEntry {
     private final Map<Integer, BrokerImage> brokers;
     private final ConcurrentHashMap<String, EncodedTopic> encodedTopics = new ConcurrentHashMap<>();

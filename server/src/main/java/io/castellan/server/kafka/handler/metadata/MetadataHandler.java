@@ -85,7 +85,7 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
     return brokers;
   }
 
-  /** Resolves the topics of one request. */
+  /** Looks up the topics that one Metadata request names, and builds their response entries. */
   private final class TopicResolver {
     private final ClusterImage current;
     private final int version;
@@ -207,8 +207,8 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
     }
 
     /**
-     * Returns the topic's response entry, or the {@link TopicImage} itself if the entry is the same
-     * for all clients and can be cached.
+     * Returns a topic's entry for the Metadata response. If the client did not ask for authorized
+     * operations, returns the {@link TopicImage} instead, so that its cached encoding can be used.
      */
     private Record existingTopic(TopicImage topic) {
       return request.includeTopicAuthorizedOperations()

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletableFuture;
 /** Reports the state of the controllers of a cluster with a KRaft-style config. Thread-safe. */
 public interface MetadataQuorumSource {
   /**
-   * The state of the quorum.
+   * The state of the metadata quorum, as DescribeQuorum reports it.
    *
    * @param partition the leader and the voters, without observers
    * @param nodes the addresses of the voters
@@ -16,6 +16,9 @@ public interface MetadataQuorumSource {
   record QuorumState(
       DescribeQuorum.Response.Partition partition, List<DescribeQuorum.Response.Node> nodes) {}
 
-  /** Returns the state as the quorum's leader sees it, or nothing if no leader can be reached. */
+  /**
+   * Returns the state of the metadata quorum as reported by its leader, or an empty result if no
+   * leader can be reached.
+   */
   CompletableFuture<Optional<QuorumState>> describe();
 }

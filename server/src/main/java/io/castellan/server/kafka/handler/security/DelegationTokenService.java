@@ -30,9 +30,9 @@ public final class DelegationTokenService {
   private final Clock clock;
 
   /**
-   * Creates the service.
+   * Creates the delegation token service.
    *
-   * @param hmacs null if delegation tokens are disabled
+   * @param hmacs computes the tokens' HMACs; null if delegation tokens are disabled
    */
   public DelegationTokenService(
       DelegationTokenSettings settings,

@@ -33,7 +33,7 @@ public final class DeleteAclsHandler
     implements KafkaApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
   private final KafkaAclStore store;
 
-  /** A filter and its index in the request. */
+  /** An ACL filter and its position in the DeleteAcls request. */
   private record IndexedFilter(int index, AclFilter filter) {}
 
   /** A deleted ACL and the index of the first filter that matches it. */

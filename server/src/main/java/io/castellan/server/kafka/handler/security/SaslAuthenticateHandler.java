@@ -59,7 +59,8 @@ public final class SaslAuthenticateHandler
     try {
       byte @Nullable [] challenge = authenticator.evaluateToken(token);
       if (authenticator.pendingFailure() != null) {
-        // Log now, because some clients disconnect instead of acknowledging an error challenge.
+        // Log the authentication failure now. Some clients disconnect when a SASL challenge reports
+        // an error, instead of replying to it.
         logFailure(context, authenticator.pendingFailure());
       }
       responder.send(

@@ -87,7 +87,7 @@ final class DelayedShareFetch {
   }
 
   /**
-   * Starts processing the request.
+   * Starts processing the ShareFetch request.
    *
    * @param acknowledgements the member's acknowledgements, by partition
    */

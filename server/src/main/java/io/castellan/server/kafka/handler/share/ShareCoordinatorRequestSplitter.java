@@ -27,7 +27,7 @@ record ShareCoordinatorRequestSplitter<T, P, R>(
   /** The share coordinator operation to run for one partition of a request. */
   interface PartitionOperation<P, R> {
     /**
-     * Runs the operation.
+     * Runs the share coordinator operation for one partition.
      *
      * @param callback called once with the result, on any thread
      */

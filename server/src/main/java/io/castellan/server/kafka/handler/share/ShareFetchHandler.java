@@ -91,8 +91,8 @@ public final class ShareFetchHandler
   }
 
   /**
-   * Returns the request without its partition lists, to save memory during the delay. The session
-   * holds the partitions.
+   * Returns a copy of the ShareFetch request without its partition lists, which saves memory while
+   * the fetch waits for records. The share session already holds the partitions.
    */
   private static ShareFetch.Request withoutEntries(ShareFetch.Request request) {
     return new ShareFetch.Request(

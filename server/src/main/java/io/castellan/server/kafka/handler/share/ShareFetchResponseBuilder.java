@@ -95,7 +95,7 @@ final class ShareFetchResponseBuilder {
     }
   }
 
-  /** Builds the response, which takes ownership of the batches. */
+  /** Builds the ShareFetch response, which takes ownership of the fetched record batches. */
   ShareFetch.Response response() {
     Map<SharePartitionKey, PartitionResult> all = new LinkedHashMap<>(results);
     PartitionResult empty =

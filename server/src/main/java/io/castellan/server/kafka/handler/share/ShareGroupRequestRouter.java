@@ -12,9 +12,9 @@ import java.util.function.Predicate;
 /** Routes requests to share groups on their coordinator shards. */
 record ShareGroupRequestRouter(CoordinatorRouter<GroupCoordinatorShard> shards) {
 
-  /** An operation on a share group. */
+  /** A task that the group coordinator runs on a share group. */
   interface Task {
-    /** Runs the operation on the group's lane. */
+    /** Runs this task on the lane of the coordinator shard that owns the share group. */
     void run(ShareGroup group, long nowMs, CoordinatorRecordsAndResponses out);
   }
 

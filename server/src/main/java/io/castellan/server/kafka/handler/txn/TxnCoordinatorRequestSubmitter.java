@@ -19,8 +19,8 @@ final class TxnCoordinatorRequestSubmitter {
   private final CoordinatorRouter<TransactionCoordinatorShard> transactions;
 
   /**
-   * A transaction coordinator operation that is retried with a new producer ID if it turns out to
-   * need one.
+   * A request to the transaction coordinator. It first runs without a new producer ID. If the
+   * coordinator needs to assign one, an ID is allocated and the request runs again.
    */
   interface Request {
     /**

@@ -37,8 +37,8 @@ public record CleanableRange(
               limit,
               firstOffsetNewerThan(view, firstDirtyOffset, nowMs - config.minCompactionLagMs()));
     }
-    // Round the limit down to a segment boundary, because a segment is cleaned entirely or not at
-    // all.
+    // Round the end of the cleanable range down to a segment boundary, because a segment is cleaned
+    // entirely or not at all.
     int uncleanableIndex = view.floorIndex(Math.max(firstDirtyOffset, limit));
     long firstUncleanable = segments[uncleanableIndex].baseOffset();
     long cleanBytes = 0;

@@ -68,7 +68,7 @@ final class OffsetMap {
     latestOffset = -1;
   }
 
-  /** Returns the number of keys. */
+  /** Returns the number of record keys in the offset map. */
   int count() {
     return count;
   }

@@ -53,7 +53,8 @@ final class RecordBatchCompactor {
     this.transactions = transactions;
     this.producers = producers;
     this.nowMs = nowMs;
-    // Saturate, so that a very large delete.retention.ms does not overflow into the past.
+    // Cap the delete horizon at Long.MAX_VALUE, so that a very large delete.retention.ms does not
+    // overflow.
     this.deleteHorizonMs =
         deleteRetentionMs > Long.MAX_VALUE - nowMs ? Long.MAX_VALUE : nowMs + deleteRetentionMs;
     this.reader = new RecordReader(RecordReader.Depth.WHOLE, maxRecordBytes);

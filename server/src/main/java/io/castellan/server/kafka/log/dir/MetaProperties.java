@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  *
  * @param brokerId the broker id, or -1 if absent
  * @param clusterId the cluster id, or null if absent
- * @param otherProperties keys unused in ZooKeeper mode, which are preserved when the file is
- *     rewritten; they include the version if it is that of a KRaft-style config
+ * @param otherProperties the keys that ZooKeeper mode does not use, which are preserved when the
+ *     file is rewritten. If the directory was formatted for a KRaft-style config, they include
+ *     {@code version}.
  */
 public record MetaProperties(
     int brokerId, @Nullable String clusterId, Map<String, String> otherProperties) {
@@ -95,14 +96,15 @@ public record MetaProperties(
   }
 
   /**
-   * Returns whether the directory was formatted for a KRaft-style config and no broker has used it
-   * yet. The broker adds its id at its first start.
+   * Returns whether the log directory was formatted for a KRaft-style config but has not been used
+   * by a broker yet. In that case {@code meta.properties} has a version but no broker id, which a
+   * broker adds when it first starts.
    */
   public boolean isOnlyFormatted() {
     return brokerId < 0 && otherProperties.containsKey(VERSION);
   }
 
-  /** Durably replaces the file in a log directory. */
+  /** Writes and fsyncs {@code meta.properties} in a log directory, replacing any existing file. */
   void write(Path directory, long nowMs) {
     StringBuilder text = new StringBuilder("#\n#").append(Instant.ofEpochMilli(nowMs)).append('\n');
     if (clusterId != null) {

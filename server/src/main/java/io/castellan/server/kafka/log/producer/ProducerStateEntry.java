@@ -63,7 +63,7 @@ public final class ProducerStateEntry {
     return Arrays.stream(batches).limit(count).map(Objects::requireNonNull).toList();
   }
 
-  /** Returns this state as reported by DescribeProducers. */
+  /** Returns this producer's state in the form that DescribeProducers reports. */
   public ActiveProducer toActiveProducer() {
     return new ActiveProducer(
         producerId, epoch, lastSequence(), lastTimestamp, coordinatorEpoch, txnFirstOffset);

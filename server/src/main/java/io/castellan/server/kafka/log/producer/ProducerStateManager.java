@@ -326,7 +326,7 @@ public final class ProducerStateManager {
     unreplicatedTxns.clear();
   }
 
-  /** Takes over the state of another instance, which must not be used afterwards. */
+  /** Replaces this producer state with that of {@code other}, which must not be used afterwards. */
   public void replaceWith(ProducerStateManager other) {
     clear();
     producers.putAll(other.producers);

@@ -148,7 +148,10 @@ public final class ProducerStateSnapshotFile {
     return producer;
   }
 
-  /** Returns the CRC of the bytes between the CRC field and the buffer's position. */
+  /**
+   * Returns the CRC of a producer snapshot, which covers the bytes after the CRC field up to the
+   * buffer's position.
+   */
   private static int checksum(ByteBuffer written) {
     CRC32C crc = new CRC32C();
     crc.update(written.duplicate().flip().position(CRC_OFFSET + 4));

@@ -32,8 +32,8 @@ public final class AbortedTxnIndex {
   private volatile Path path;
 
   /**
-   * The array behind the {@code entries} list, which readers share. Appends only fill its unused
-   * slots. It is reset to an empty array to force the next append to allocate a new one.
+   * The array that backs the {@code entries} list. Readers share it, so an append may only write to
+   * its unused slots. Replacing it with an empty array makes the next append allocate a new one.
    */
   private AbortedTxn[] backingArray = {};
 

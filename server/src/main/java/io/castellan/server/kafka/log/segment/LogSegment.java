@@ -179,9 +179,9 @@ public final class LogSegment {
   }
 
   /**
-   * Returns true if the offset index has lost its entries, which would make every read scan the
-   * whole segment. An empty offset index does not count as lost if the segment is small, or if it
-   * is of moderate size and its time index is also nearly empty.
+   * Returns true if the offset index is empty although the segment should have entries. Every read
+   * would then scan the whole segment. An empty index is normal for a small segment, and for a
+   * medium-sized one with at most two time index entries.
    */
   private boolean lacksOffsets() {
     return indexes.offsets().count() == 0
@@ -189,7 +189,10 @@ public final class LogSegment {
         && (indexes.times().count() > 2 || size > MAX_UNINDEXED_BYTES);
   }
 
-  /** Renames the files of a {@link #replacement} to their final names, the log file last. */
+  /**
+   * Renames the files of a repaired segment (see {@link #replacement}) from their temporary names
+   * to their final names. The log file is renamed last.
+   */
   void renameToFinalNames() {
     indexes.renameTo(directory(), "");
     path = SegmentFiles.rename(path, SegmentFiles.path(directory(), baseOffset, SegmentFiles.LOG));
@@ -361,8 +364,8 @@ public final class LogSegment {
       return false;
     }
     if ((open != null && !open.isIdle()) || !refCount.tryLockExclusive()) {
-      // The files cannot be closed here: either they are in use, or the segment's last reference
-      // was released, which already closed them. Return true only in the second case.
+      // The files are either in use or already closed. They are already closed if the segment's
+      // last reference has been released.
       return refCount.isReleased();
     }
     try {

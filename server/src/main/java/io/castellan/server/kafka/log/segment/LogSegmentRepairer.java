@@ -22,7 +22,7 @@ public final class LogSegmentRepairer {
   private static final String SUFFIX = ".repair" + SegmentFiles.DELETED;
 
   /**
-   * The result of copying a segment.
+   * The result of copying a damaged segment's valid batches into a new segment.
    *
    * @param lostFrom the first offset that was lost, or -1 if every batch was copied
    */

@@ -70,8 +70,8 @@ public final class OffsetIndex extends SparseIndex {
   }
 
   /**
-   * Returns an offset that is higher than every offset stored before the given file position.
-   * Returns -1 if the index has no entry at or after that position.
+   * Returns an exclusive upper bound on the offsets of the batches before the given file position.
+   * Returns -1 if the offset index has no entry at or after that position.
    */
   long upperBoundOffset(int position) {
     int index = floor(entry -> entry.getInt(4) < position) + 1;

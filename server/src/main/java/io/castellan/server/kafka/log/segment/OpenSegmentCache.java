@@ -30,7 +30,7 @@ public final class OpenSegmentCache {
    */
   private static final int FILES_PER_SEGMENT = 3;
 
-  /** A cache that never closes files. */
+  /** A segment cache without a limit on open files, which therefore never closes any. */
   public static final OpenSegmentCache UNBOUNDED =
       new OpenSegmentCache(Integer.MAX_VALUE, Runnable::run);
 
@@ -64,9 +64,10 @@ public final class OpenSegmentCache {
   }
 
   /**
-   * Creates a cache.
+   * Creates a cache of segments with open files.
    *
-   * @param repair called on the lane with the directory of a log that has a missing or corrupt file
+   * @param repair called on the lane when a log has a missing or corrupt file; it receives that
+   *     log's directory
    */
   public OpenSegmentCache(int maxOpenSegments, Executor lane, Consumer<Path> repair) {
     this.maxOpenSegments = maxOpenSegments;

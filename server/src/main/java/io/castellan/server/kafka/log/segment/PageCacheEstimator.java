@@ -42,8 +42,8 @@ public final class PageCacheEstimator {
   private record CachedRange(int from, long until, long atNanos) {}
 
   /**
-   * The file position and first offset of an append. All records before that position have lower
-   * offsets.
+   * The file position and first offset of one append to the segment. All records before that
+   * position have lower offsets.
    */
   private record AppendPosition(int position, long offset) {}
 
@@ -58,19 +58,23 @@ public final class PageCacheEstimator {
    */
   private record RecentAppends(AppendPosition older, AppendPosition newer, long atNanos) {}
 
-  /** Denotes an unknown position. */
+  /** The value that stands for an unknown file position. */
   public static final int UNKNOWN = -1;
 
   /** How long a byte range is assumed to stay in the page cache after it was read or written. */
   static final long ESTIMATE_TTL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /**
-   * The distance ahead of a reader at which one byte is probed after the reader's own read hit the
-   * page cache. If that byte is cached too, all bytes in between are assumed to be cached.
+   * How far ahead to test the page cache. After a read hits the page cache, one byte at this
+   * distance further on is tested too. If that byte is cached, all bytes in between are assumed to
+   * be cached.
    */
   private static final int LOOKAHEAD_BYTES = 4 << 20;
 
-  /** How many of the most recently written bytes are assumed to be cached. */
+  /**
+   * The number of most recently written bytes of a segment that are assumed to be in the page
+   * cache.
+   */
   private static final int RECENT_WRITE_BYTES = 2 << 20;
 
   /**
@@ -80,8 +84,9 @@ public final class PageCacheEstimator {
   private static final long CACHED_NANOS_PER_MIB = TimeUnit.MICROSECONDS.toNanos(200);
 
   /**
-   * A fixed allowance for system call overhead, added to the time limit under which a read counts
-   * as a page cache hit. It is shorter than reading one page from disk.
+   * A read counts as a page cache hit if it finishes within a time limit. This is the fixed part of
+   * that limit, which covers the system call overhead. It is shorter than reading one page from
+   * disk.
    */
   private static final long CACHED_BASE_NANOS = TimeUnit.MICROSECONDS.toNanos(60);
 
@@ -142,9 +147,9 @@ public final class PageCacheEstimator {
   }
 
   /**
-   * Returns the file position from which the segment's data is recent enough to be assumed in the
-   * page cache. Returns {@link #UNKNOWN} if the given offset lies before that position, or if
-   * nothing was appended recently.
+   * Returns the file position where the segment's recent appends start. Data from there on is
+   * assumed to be in the page cache. Returns {@link #UNKNOWN} if the given offset is older than
+   * those appends, or if nothing was appended recently.
    */
   public int recentAppendPosition(long offset) {
     RecentAppends last = recentAppends;

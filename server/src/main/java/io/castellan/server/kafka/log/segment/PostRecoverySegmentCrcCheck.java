@@ -48,7 +48,10 @@ public final class PostRecoverySegmentCrcCheck {
     return fromOffset;
   }
 
-  /** Returns whether every batch has been checked and is valid. */
+  /**
+   * Returns whether the background CRC check has reached the end of its range without finding a
+   * corrupt batch.
+   */
   boolean isDone() {
     return verifiedPosition >= endPosition;
   }
@@ -89,8 +92,8 @@ public final class PostRecoverySegmentCrcCheck {
               SegmentBatchHeaderCursor.threadLocalForRecovery(), start, targetPosition);
     } catch (StorageException e) {
       if (endPosition == end) {
-        // Rethrow only if the segment was not truncated during the read. A concurrent truncation
-        // can make the read fail harmlessly, and the next call retries it.
+        // Rethrow unless the segment was truncated during the read. A read that fails because of a
+        // concurrent truncation is harmless, and the next call repeats it.
         throw e;
       }
     } finally {

@@ -178,7 +178,8 @@ public abstract class SparseIndex {
       } else {
         found = from + inBlock;
         if (found < until - 1) {
-          // The next entry in this block is already past the target, so the search is complete.
+          // The next index entry that was read is already greater than the search key, so the
+          // search is complete.
           break;
         }
         low = until;
@@ -208,7 +209,9 @@ public abstract class SparseIndex {
     return high;
   }
 
-  /** Returns a buffer in which to write the next entry. Must be followed by {@link #publish}. */
+  /**
+   * Returns a buffer in which to write the next index entry. Must be followed by {@link #publish}.
+   */
   final ByteBuffer reserve() {
     Entries snapshot = entries;
     if (snapshot.inTail == MAX_BUFFERED_ENTRIES) {
@@ -258,7 +261,7 @@ public abstract class SparseIndex {
     entries = new Entries(snapshot.count(), NONE.tail, 0);
   }
 
-  /** Keeps only the first {@code count} entries. */
+  /** Truncates the index to its first {@code count} entries. */
   final void truncateTo(int count) {
     Entries snapshot = entries;
     if (count >= snapshot.count()) {

@@ -269,8 +269,8 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
    * every record.
    */
   private void discard(LogDirMove move) {
-    // Resume compaction of the source log, even though cancelling the move has already done so. In
-    // a race, the partition's lane may have suspended compaction after the cancellation.
+    // Resume compaction of the source log again. Cancelling the move already resumed it, but a race
+    // may have let the partition's lane suspend it afterwards.
     resumeCompaction(move);
     PartitionLog future = move.future();
     if (future != null) {

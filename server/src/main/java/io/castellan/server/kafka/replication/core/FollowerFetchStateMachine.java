@@ -13,7 +13,10 @@ import java.util.ArrayDeque;
  * common epoch, and the rest is truncated.
  */
 public final class FollowerFetchStateMachine {
-  /** The follower's next step. */
+  /**
+   * What the follower must do next to replicate from its leader: fetch, look up the end offset of a
+   * leader epoch, or truncate.
+   */
   public sealed interface Step
       permits Fetch, FetchEpochEndOffset, Truncate, TruncateFullyAndStartAt {}
 

@@ -37,9 +37,10 @@ final class PartitionFetchState {
   }
 
   /**
-   * Sets the next request to send for this partition.
+   * Sets the next request to send to the leader for this partition.
    *
-   * @param fetchNumber the sequence number of the first Fetch that can include it
+   * @param fetchNumber the sequence number of the first Fetch request that can include the
+   *     partition
    */
   void setPendingRequest(ReplicaFetcherAction.SendRequest next, int fetchNumber) {
     clearPendingRequest();
@@ -65,7 +66,10 @@ final class PartitionFetchState {
     return pendingFetch() != null && firstFetchNumber <= fetchNumber;
   }
 
-  /** Records the leader's error code. Returns true if it differs from the previous one. */
+  /**
+   * Records the error code that the leader returned for this partition. Returns true if it differs
+   * from the previous error code.
+   */
   boolean onError(ErrorCode error) {
     boolean changed = error != lastError;
     lastError = error;

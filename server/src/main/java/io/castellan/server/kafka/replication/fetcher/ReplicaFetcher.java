@@ -230,7 +230,7 @@ final class ReplicaFetcher {
     String topic = entry.topicPartition().topic();
     if (!topic.equals(topicNames.put(entry.topicId(), topic))
         && topicNames.size() > 2 * partitions.size()) {
-      // rebuild the topic name cache, because most of its topics are no longer fetched
+      // Rebuild the cache of topic names, because most of the topics in it are no longer fetched.
       topicNames.clear();
       for (PartitionFetchState state : partitions.values()) {
         topicNames.put(state.partition().topicId(), state.partition().topicPartition().topic());

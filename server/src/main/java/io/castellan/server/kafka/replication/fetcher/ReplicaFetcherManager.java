@@ -116,13 +116,15 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
     Supplier<Long> maxLag =
         () -> partitions.all().mapToLong(HostedPartitionHandle::lag).max().orElse(0);
     manager.gauge(type.metric("MaxLag", maxLagHelp).jmxOnly(), hosted -> maxLag.get());
-    // The Prometheus series has no clientId label, which existing queries rely on.
+    // Export the metric to Prometheus without the clientId label, because existing queries expect
+    // it to have none.
     registry.gauge(
         MetricDescriptor.of("kafka_server_replicafetchermanager_maxlag", maxLagHelp), maxLag);
     manager.gauge(
         type.metric(
             "FailedPartitionsCount",
-            "Followers that cannot replicate because of a storage error or invalid data from the leader"),
+            "Followers that cannot replicate because of a storage error or invalid data from the"
+                + " leader"),
         hosted -> (int) hosted.all().filter(HostedPartitionHandle::hasReplicationFailed).count());
     registry
         .forEach(
@@ -132,7 +134,8 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
             new MBeanType("kafka.server", "FetcherLagMetrics")
                 .metric(
                     "ConsumerLag",
-                    "Records by which a follower is behind its leader, by clientId, topic and partition"),
+                    "Records by which a follower is behind its leader, by clientId, topic and"
+                        + " partition"),
             HostedPartitionHandle::lag);
   }
 

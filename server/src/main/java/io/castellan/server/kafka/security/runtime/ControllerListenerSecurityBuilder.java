@@ -50,7 +50,7 @@ public final class ControllerListenerSecurityBuilder {
   }
 
   /**
-   * Returns the setup for connections to the controllers.
+   * Returns the TLS and SASL setup for outgoing connections to the controllers.
    *
    * @throws ConfigException if the config is invalid; the message names the key
    */

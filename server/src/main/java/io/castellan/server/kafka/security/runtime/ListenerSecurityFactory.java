@@ -150,7 +150,8 @@ public final class ListenerSecurityFactory {
                 InstantSource.system());
     if (login == null) {
       log.warn(
-          "Cannot authenticate to other brokers: OAUTHBEARER has no source of tokens. Set {} listener={}",
+          "Cannot authenticate to other brokers: OAUTHBEARER has no source of tokens. Set {}"
+              + " listener={}",
           OAuthLoginSettings.REQUIRED_KEYS,
           listener);
     }
@@ -204,7 +205,8 @@ public final class ListenerSecurityFactory {
     }
     if (validation.issuer().isEmpty()) {
       log.warn(
-          "OAUTHBEARER does not check the issuer of tokens. Set sasl.oauthbearer.expected.issuer listener={}",
+          "OAUTHBEARER does not check the issuer of tokens. Set sasl.oauthbearer.expected.issuer"
+              + " listener={}",
           listener);
     }
     if (validation.audiences().isEmpty()) {
@@ -241,9 +243,10 @@ public final class ListenerSecurityFactory {
   }
 
   /**
-   * Checks the section's login modules against Apache Kafka's allowed and disallowed lists. A
-   * client that may alter configs can name any module in {@code sasl.jaas.config}, and the JNDI and
-   * LDAP ones load remote objects (CVE-2025-27819).
+   * Checks the login modules of a JAAS section against Apache Kafka's lists of allowed and
+   * disallowed modules. A client with permission to alter configs could otherwise put the JNDI or
+   * LDAP login module in {@code sasl.jaas.config}, and those modules load remote objects
+   * (CVE-2025-27819).
    */
   static void checkLoginModules(JaasSection section, Properties system) {
     String allowed = system.getProperty(ALLOWED_MODULES);

@@ -575,7 +575,8 @@ final class KafkaClusterAdminApisTest {
         ApiKey.FIND_COORDINATOR, version, new FindCoordinator.Request("g", keyType, List.of("g")));
   }
 
-  // The warning is suppressed because the API key determines the response type.
+  // The unused type parameter warning is suppressed, because the caller knows the response type
+  // from the API key.
   @SuppressWarnings("TypeParameterUnusedInFormals")
   private <R extends Record> R call(ApiKey api, int version, Record request) throws Exception {
     return harness.call(api, version, request);

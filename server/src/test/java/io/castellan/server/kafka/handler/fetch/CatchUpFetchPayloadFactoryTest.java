@@ -54,7 +54,7 @@ class CatchUpFetchPayloadFactoryTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void fetchFromDiskIsUnthrottledAndReadsAheadIfNoConsumerReadsLogTail() throws Exception {
+  void fetchFromDiskIsNotThrottledWithoutCaughtUpConsumers() throws Exception {
     int third = stored.length / 3;
     file.force(false);
     Process evict =
@@ -88,7 +88,7 @@ class CatchUpFetchPayloadFactoryTest {
   }
 
   @Test
-  void throttlesFetchFromDiskWhenRecordsAreCopiedToBuffersForTls() throws IOException {
+  void fetchFromDiskIsAlsoThrottledOnTlsConnections() throws IOException {
     takeAll(((Streamable) pacedPayload()).stream());
     assertTrue(parts.stream().allMatch(ByteBuf.class::isInstance));
     assertArrayEquals(stored, sent());

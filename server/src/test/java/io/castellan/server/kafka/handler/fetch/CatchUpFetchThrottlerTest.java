@@ -72,7 +72,7 @@ class CatchUpFetchThrottlerTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, 50_000, 1_000_000})
-  void fetchesFromDiskGetConfiguredCpuShareDespiteTimerDelays(long lateNanos) {
+  void throttledFetchesGetConfiguredCpuShareEvenIfTimersFireLate(long lateNanos) {
     backfill("a");
     backfill("b");
     while (clock.nanoTime() < SECOND_NANOS) {
@@ -91,7 +91,7 @@ class CatchUpFetchThrottlerTest {
   }
 
   @Test
-  void throttledFetchesResumeWithoutLargeBurstAfterEventLoopPause() {
+  void throttledFetchDoesNotSendLargeBurstAfterEventLoopStalls() {
     scheduler.execute(() -> clock.advanceNanos(SECOND_NANOS));
     backfill("a");
     runScheduledTask(0);

@@ -66,7 +66,7 @@ class FetchSessionCacheTest {
   }
 
   @Test
-  void incrementalFetchRepeatsPartitionErrorAndReportsRecoveryOnce() {
+  void incrementalFetchRepeatsPartitionErrorUntilItClears() {
     int id = fullFetch(1).sessionId();
     for (int epoch = 1; epoch < 3; epoch++) {
       FetchContext context = open(id, epoch, List.of());
@@ -167,7 +167,7 @@ class FetchSessionCacheTest {
     assertEquals(List.of(0, 1), partitions(context));
 
     context.park(all);
-    // New records arrive before the listener is registered, and the listener must still be called.
+    // The wake-up listener must be called even if the new records arrived before it was registered.
     all.get(0).wake(true);
     context.onWakeup(calls::incrementAndGet);
     assertEquals(2, calls.get());
@@ -178,7 +178,7 @@ class FetchSessionCacheTest {
    * it. Otherwise a follower that stopped fetching the partition would still count as caught up.
    */
   @Test
-  void lastFetchTimeStopsAdvancingForPartitionRemovedFromSession() {
+  void partitionRemovedFromFetchSessionKeepsItsLastFetchTime() {
     int id = fullFetch(2).sessionId();
     List<FetchRequestPartition> all = open(id, 1, List.of()).partitions();
     nowMs += 10;

@@ -101,7 +101,7 @@ class ZeroCopyFetchRecordsTest {
   }
 
   @Test
-  void copiesSmallPayloadsIntoResponseBuffer() throws Exception {
+  void smallFetchedRecordsAreCopiedIntoResponseInsteadOfUsingSendfile() throws Exception {
     send(new ZeroCopyFetchRecords(slice(1000)), new ZeroCopyFetchRecords(slice(1000)));
     assertEquals(0, regions());
     assertTrue(

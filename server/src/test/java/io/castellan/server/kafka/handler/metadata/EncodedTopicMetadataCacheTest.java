@@ -81,7 +81,7 @@ final class EncodedTopicMetadataCacheTest {
   }
 
   @Test
-  void responsesShareOneTopicBufferThatIsReleasedWhenMetadataChanges() {
+  void metadataResponsesShareEncodedTopicsUntilMetadataChanges() {
     change(delta -> IntStream.range(0, TOPICS).forEach(i -> delta.putTopic(topic("t" + i, 20, 1))));
     ByteBuf first = shared();
     ByteBuf second = shared();
@@ -110,7 +110,10 @@ final class EncodedTopicMetadataCacheTest {
     return (ByteBuf) parts.get(1);
   }
 
-  /** Encodes the topics from a plain list, which bypasses the cache. */
+  /**
+   * Encodes a Metadata response with these topics without using the cache of encoded topic
+   * metadata.
+   */
   private byte[] uncachedBytes(int version, List<Topic> topics) {
     return bytes(version, new ArrayList<>(topics));
   }

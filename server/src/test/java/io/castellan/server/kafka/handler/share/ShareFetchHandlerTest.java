@@ -65,7 +65,7 @@ class ShareFetchHandlerTest {
   private SharePartitionManager sharePartitionManager;
   private ShareFetchHandler handler;
 
-  /** Delays reading the state of the second partition. */
+  /** A share state store that holds back reads for partition 1 until the test runs them. */
   private final class DelayedStateStore extends NoOpShareStatePersister {
     @Override
     public void read(
@@ -203,7 +203,10 @@ class ShareFetchHandlerTest {
     loop.execute(() -> handler.handle(context, request, new RecordingResponder()));
   }
 
-  /** Records every response, including duplicates that a connection would ignore. */
+  /**
+   * Records every ShareFetch response, so that the test notices if the handler responds twice to
+   * one request.
+   */
   private final class RecordingResponder implements KafkaRequestResponder<ShareFetch.Response> {
     @Override
     public void send(ShareFetch.Response response) {
@@ -276,7 +279,7 @@ class ShareFetchHandlerTest {
   }
 
   @Test
-  void recordReleasedDuringShareFetchIsNotAcquiredWithoutBeingSent() throws Exception {
+  void recordReleasedWhileShareFetchIsPendingRemainsAvailable() throws Exception {
     HostedPartitionHandle first = broker.lead(0, 1);
     HostedPartitionHandle second = broker.lead(1, 1);
     PartitionLeaderFixture.append(first);
@@ -301,8 +304,8 @@ class ShareFetchHandlerTest {
             .map(partition -> partition.acquiredRecords().size())
             .sorted()
             .toList());
-    // The released record must still be available. If not, the pending ShareFetch acquired it
-    // without sending it to its member.
+    // The released record must still be available. Otherwise the earlier ShareFetch request has
+    // locked the record without returning it to the consumer.
     assertEquals(1, fetch("quick", first));
   }
 

@@ -164,7 +164,7 @@ class LogCompactionPassTest {
   }
 
   @Test
-  void compactionLimitsOpenFilesAndAbortsIfSourceSegmentIsDeleted() throws Exception {
+  void compactionAbortsIfSegmentBeingCompactedIsDeleted() throws Exception {
     try (PartitionLogFixture test = create()) {
       for (int i = 0; i < 10; i++) {
         put(test, "k" + i, "x".repeat(600));

@@ -83,7 +83,7 @@ class LogDirectoryTest {
    * the next startup, and must still be truncated at the gap when a later startup opens it.
    */
   @Test
-  void offsetGapFromPowerLossIsStillTruncatedAfterFailedAttemptToOpenLog() throws Exception {
+  void retriedLogRecoveryStillTruncatesAtGapLeftByPowerLoss() throws Exception {
     Path first = root.resolve(PARTITION.toString()).resolve("00000000000000000000.log");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog log = open(directory);
@@ -275,7 +275,7 @@ class LogDirectoryTest {
   }
 
   @Test
-  void futureLogDoesNotInheritStaleCleanerOffsetWhenPromoted() throws Exception {
+  void logMovedToAnotherLogDirIgnoresStaleCleanerCheckpoint() throws Exception {
     Files.writeString(root.resolve("cleaner-offset-checkpoint"), "0\n1\nwith-dashes-in.it 12 3\n");
     try (LogDirectory directory = LogDirectory.open(root)) {
       PartitionLog future = openFuture(directory, null);

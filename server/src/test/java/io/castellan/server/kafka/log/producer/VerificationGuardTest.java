@@ -55,7 +55,7 @@ class VerificationGuardTest {
    * A producer may start its next transaction before the markers of the previous one are written.
    */
   @Test
-  void markerThatBumpsEpochDoesNotCancelVerificationOfNextTransaction() throws Exception {
+  void epochBumpAtTransactionEndDoesNotCancelNextTransactionsVerification() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
       VerificationGuard first = new VerificationGuard();
       append(test, 0, first);

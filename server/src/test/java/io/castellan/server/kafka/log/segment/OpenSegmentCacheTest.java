@@ -50,7 +50,7 @@ class OpenSegmentCacheTest {
   }
 
   @Test
-  void flushTaskStopsIfSegmentIsDeletedMeanwhile() throws Exception {
+  void backgroundFsyncStopsIfRetentionDeletesItsSegment() throws Exception {
     try (PartitionLogFixture test =
         PartitionLogFixture.create(root, "segment.bytes", "300", "retention.ms", "1000")) {
       for (int i = 0; i < 5; i++) {

@@ -30,7 +30,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void cacheHitMarksNextFewMegabytesAsCached() throws IOException {
+  void readThatHitsPageCacheMarksNextFewMegabytesAsCached() throws IOException {
     assertFalse(isCached(0));
     probeAsCached(0);
     assertTrue(isCached(0) && isCached(4));
@@ -38,7 +38,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void cachedRangeExpires() throws IOException {
+  void byteRangeIsNoLongerAssumedToBeInPageCacheAfterTimeout() throws IOException {
     probeAsCached(0);
     clock.advanceMs(TTL_MS - 1);
     assertTrue(isCached(0) && estimator.isBeingRead());
@@ -87,7 +87,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void byteRangeStillCountsAsCachedAfterAnotherReaderScansElsewhereInFile() throws IOException {
+  void scanByOneReaderDoesNotEvictCachedRangeOfAnother() throws IOException {
     probeAsCached(1000);
     for (int mib = 0; mib < 50; mib++) {
       probeAsCached(mib);
@@ -119,7 +119,7 @@ class PageCacheEstimatorTest {
   }
 
   @Test
-  void onlyRecentlyAppendedBytesOfGrowingSegmentCountAsInPageCache() {
+  void onlyRecentlyAppendedBytesAreAssumedToBeInPageCache() {
     for (int second = 0; second < 300; second++) {
       estimator.onAppend(second, second);
       assertTrue(

@@ -52,7 +52,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void isrChangeWithLostResponseStaysPendingEvenIfItsRetryIsRejected() {
+  void rejectedRetryDoesNotCancelIsrChangeWhoseOutcomeIsUnknown() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     tracker.onOutcomeUnknown(NOW);
@@ -65,7 +65,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void isrChangeWithUnknownOutcomeIsAbandonedOnlyAfterMaxLagTime() {
+  void unconfirmedIsrChangeIsAbandonedOnlyAfterReplicaLagTimeMax() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));
     // The ISR change gets no response, for example because follower 2 was also the controller and
@@ -78,7 +78,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void followerThatNeverFetchedDoesNotHoldBackHighWatermarkJustAfterClockStarts() {
+  void outOfSyncFollowerThatNeverFetchedDoesNotBlockHighWatermark() {
     IsrAndHighWatermarkTracker freshTracker =
         new IsrAndHighWatermarkTracker(1, MAX_LAG_MS, IsrEligibilityChecker.ALLOW_ALL);
     freshTracker.becomeLeader(
@@ -103,7 +103,7 @@ class IsrAndHighWatermarkTrackerTest {
   }
 
   @Test
-  void leaderForgetsFollowerOffsetsIfAnotherBrokerMayHaveLedInBetween() {
+  void leaderResetsFollowerOffsetsAfterSkippingLeaderEpoch() {
     becomeLeader(6, 8, List.of(1, 2));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     assertEquals(10, tracker.highWatermark(0, 10, 1, NOW));
@@ -143,7 +143,7 @@ class IsrAndHighWatermarkTrackerTest {
    * Fetch. The follower must still count as caught up on that partition at the time of the Fetch.
    */
   @Test
-  void caughtUpFollowerOfLongIdlePartitionStaysInIsrAfterNextAppend() {
+  void caughtUpFollowerStaysInIsrWhenIdlePartitionGetsNewRecords() {
     becomeLeader(6, 8, List.of(1, 2, 3));
     tracker.onFetch(2, 10, 0, -1, 10, NOW);
     tracker.onFetch(3, 10, 0, -1, 10, NOW);

@@ -175,8 +175,8 @@ class PartitionReplicationSimulationTest {
     private void sendLeaderAndIsr() {
       SimulatedIsrController.State state = controller.state();
       for (SimulatedIsrReplica broker : brokers) {
-        // A broker that has restarted since the request was sent ignores it, because a LeaderAndIsr
-        // request carries the target's broker epoch (KIP-380).
+        // A broker ignores a LeaderAndIsr request that was sent before its restart, because the
+        // request carries the old broker epoch (KIP-380).
         int incarnation = broker.incarnation;
         send(
             broker,
@@ -376,8 +376,8 @@ class PartitionReplicationSimulationTest {
     }
 
     /**
-     * Asserts that every ISR member has all acknowledged records. Verified offsets are checked
-     * again only after a truncation.
+     * Asserts that every ISR member has all acknowledged records. To save time, offsets that passed
+     * this check earlier are skipped unless the log has been truncated since.
      */
     private void assertIsrHasAcknowledgedRecords() {
       for (int member : controller.state().isr()) {

@@ -55,9 +55,9 @@ final class SimulatedIsrController {
   }
 
   /**
-   * Applies a leader's ISR change.
+   * Applies the ISR change that a leader requested.
    *
-   * @return true if the state now matches the request
+   * @return true if the change is committed, by this request or an earlier attempt
    */
   boolean alterIsr(IsrChange change, List<Integer> live) {
     if (change.leaderEpoch() != state.leaderEpoch()) {
