@@ -6,7 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a node knows about its cluster. A value that it does not know yet is empty.
+ * The cluster id and related values that identify the cluster to which a node belongs. A value that
+ * the node does not know yet is an empty string.
  *
  * @param metadataId see {@code KraftMetaProperties.metadataId}
  * @param voterIds the node ids of the voters, from which the ZooKeeper server ids are derived;

@@ -37,9 +37,9 @@ final class ControllerConnector {
   private final CompletableFuture<String> rejectedByMajority = new CompletableFuture<>();
 
   /**
-   * Creates the connector.
+   * Creates the connector for this node's connections to the controllers.
    *
-   * @param security adds the controller listener's TLS and SASL
+   * @param security adds the TLS and SASL handlers that the controller listener requires
    */
   ControllerConnector(
       ChannelSecurityInitializer security,

@@ -18,8 +18,8 @@ record ControllerHandshakeRequest(String service, ClusterIdentity identity) {
   static final String ACCEPTED = "OK";
 
   /**
-   * The first line of the hello frame. No Kafka request or ZooKeeper packet starts with these
-   * bytes.
+   * The first line of a controller handshake request, which identifies the protocol. No Kafka
+   * request or ZooKeeper packet starts with these bytes.
    */
   private static final String MAGIC = "castellan-controller/1";
 
@@ -40,7 +40,7 @@ record ControllerHandshakeRequest(String service, ClusterIdentity identity) {
         List.of(MAGIC, service, identity.clusterId(), identity.metadataId(), identity.voterIds()));
   }
 
-  /** Returns text as a length-prefixed frame. */
+  /** Encodes the text as UTF-8 in a frame with a four-byte length prefix. */
   static ByteBuf frame(ByteBufAllocator allocator, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     return allocator.buffer().writeInt(bytes.length).writeBytes(bytes);

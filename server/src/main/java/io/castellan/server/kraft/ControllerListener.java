@@ -42,9 +42,9 @@ final class ControllerListener {
   private final Map<String, ChannelHandler> services = new ConcurrentHashMap<>();
 
   /**
-   * Creates the listener without binding a port.
+   * Creates the controller listener without binding a port.
    *
-   * @param authorizer null if every authenticated principal is allowed
+   * @param authorizer the authorizer config, or null if every authenticated principal is allowed
    */
   ControllerListener(
       Supplier<ClusterIdentity> identity, @Nullable AuthorizerSettings authorizer, Codecs codecs) {
@@ -53,7 +53,10 @@ final class ControllerListener {
     this.codecs = codecs;
   }
 
-  /** Registers the initializer that completes the pipeline of a service's connections. */
+  /**
+   * Registers the channel initializer for connections that request the given service in their
+   * handshake.
+   */
   void serve(String service, ChannelHandler initializer) {
     services.put(service, initializer);
   }
@@ -156,7 +159,8 @@ final class ControllerListener {
           ControllerHandshakeRequest.frame(context.alloc(), ControllerHandshakeRequest.ACCEPTED));
       authentication.uninstall(context.pipeline());
       context.pipeline().addLast(services.get(hello.service()));
-      // The service's handlers were added after the channel became active.
+      // Fire channelActive again, because the handlers that were just added missed the original
+      // event.
       context.fireChannelActive();
       context.pipeline().remove(this);
     }

@@ -28,7 +28,7 @@ final class ControllerScramUsers {
     tree = source;
   }
 
-  /** Returns a user's config, which has one credential per mechanism. */
+  /** Returns a user's config, which maps each SCRAM mechanism to the user's credential for it. */
   Map<String, String> configOf(String user) {
     Supplier<ImmutableDataTree> source = tree;
     if (source == null || user.isEmpty()) {

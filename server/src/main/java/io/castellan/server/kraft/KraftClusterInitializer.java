@@ -49,7 +49,7 @@ final class KraftClusterInitializer implements AutoCloseable {
   private final CompletableFuture<String> rejected;
   private final ZkClient zk;
 
-  /** Completed by the next watch or session event. */
+  /** A future that completes when the next ZooKeeper watch event or session event arrives. */
   private volatile CompletableFuture<Boolean> changed = new CompletableFuture<>();
 
   /**
@@ -99,7 +99,10 @@ final class KraftClusterInitializer implements AutoCloseable {
     return exists.isOk();
   }
 
-  /** Creates the cluster in one transaction. If controllers race, one wins and the others join. */
+  /**
+   * Creates the new cluster's initial znodes in one multi. If several controllers try at once, one
+   * succeeds and the others join its cluster.
+   */
   private void create(ClusterIdentity local) throws InterruptedException {
     if (!local.metadataId().isEmpty()) {
       throw cannotJoin(
@@ -142,7 +145,10 @@ final class KraftClusterInitializer implements AutoCloseable {
     return Objects.requireNonNullElse(result.get().data(), new byte[0]);
   }
 
-  /** Runs an operation, and repeats it until a server has responded. */
+  /**
+   * Runs a ZooKeeper operation, and retries it for as long as it fails with a connection loss or a
+   * session expiry.
+   */
   private <T> ZkOperationResult<T> call(Consumer<Consumer<ZkOperationResult<T>>> operation)
       throws InterruptedException {
     while (true) {

@@ -17,7 +17,10 @@ import java.util.TreeMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Writes the files that {@code kafka-storage.sh format} and the first start leave on disk. */
+/**
+ * Writes a KRaft-mode node's storage files, such as {@code meta.properties}. Used by {@code
+ * kafka-storage.sh format} and at the node's first start.
+ */
 final class KraftStorageFileWriter {
   private static final Logger log = LoggerFactory.getLogger(KraftStorageFileWriter.class);
 
@@ -73,7 +76,10 @@ final class KraftStorageFileWriter {
     }
   }
 
-  /** Creates the embedded ensemble's directory, closed to other users as it holds credentials. */
+  /**
+   * Creates the data directory of the embedded ZooKeeper server. Only its owner and group may
+   * access it, because it holds credentials.
+   */
   static void createEnsembleDir(KraftDirectories directories) {
     Path directory = directories.ensembleDir();
     if (Files.isDirectory(directory)) {
@@ -82,7 +88,8 @@ final class KraftStorageFileWriter {
     DurableFileOps.createDirectory(directory);
     try {
       if (directory.getFileSystem().supportedFileAttributeViews().contains("posix")) {
-        // Keep the group permissions, because Kubernetes may restart the pod as another user.
+        // Grant access to the directory's group too, because Kubernetes may restart the pod as a
+        // different user in the same group.
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxrwx---"));
       }
     } catch (IOException e) {
@@ -90,7 +97,10 @@ final class KraftStorageFileWriter {
     }
   }
 
-  /** Stores the initial SCRAM credentials, given by user and then by mechanism. */
+  /**
+   * Writes the initial SCRAM credentials to disk. {@code users} maps each user name to that user's
+   * credential for each mechanism.
+   */
   static void writeScramCredentials(
       KraftDirectories directories, Map<String, Map<String, String>> users) {
     StringBuilder text = new StringBuilder();

@@ -29,10 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A node's part in the metadata quorum: on a controller, the embedded ZooKeeper server and the
- * controller listeners; on every node, the connections to the controllers.
+ * Manages a node's participation in the metadata quorum. Every node connects to the controllers. A
+ * controller also runs the embedded ZooKeeper server and the controller listeners.
  *
- * <p>One thread starts it, and the same or another thread closes it later.
+ * <p>One thread starts this object, and any thread may close it later.
  */
 public final class MetadataQuorum implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MetadataQuorum.class);
@@ -43,7 +43,10 @@ public final class MetadataQuorum implements AutoCloseable {
   private final ControllerListenerSecurityBuilder security;
   private final ControllerConnector connector;
 
-  /** The bound ports. Closed first, so that no request reaches a closed component. */
+  /**
+   * Holds the ports that this node has bound. They are closed before all other components, so that
+   * no request reaches a closed component.
+   */
   private final ReverseOrderResourceCloser ports = new ReverseOrderResourceCloser();
 
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
@@ -167,7 +170,9 @@ public final class MetadataQuorum implements AutoCloseable {
             .toList());
   }
 
-  /** Returns the source of the broker's DescribeQuorum responses. */
+  /**
+   * Returns the component that supplies the quorum state for the broker's DescribeQuorum responses.
+   */
   public MetadataQuorumSource describer() {
     return Objects.requireNonNull(describer, "The metadata quorum has not started");
   }

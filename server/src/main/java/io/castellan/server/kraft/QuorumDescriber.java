@@ -50,12 +50,15 @@ final class QuorumDescriber implements MetadataQuorumSource {
   /** The DescribeQuorum version in which the leader encodes its response. */
   private static final int RESPONSE_VERSION = 2;
 
-  /** The request type that a controller sends. Only the leader responds to it. */
+  /**
+   * The type of quorum state request that one controller sends to another. Only the leader responds
+   * to it.
+   */
   private static final byte LEADER_ONLY = 0;
 
   /**
-   * The request type that a broker-only node sends. The receiving controller may forward it to the
-   * leader, because the node's bootstrap servers may not include the leader.
+   * The type of quorum state request that a broker-only node sends. The receiving controller may
+   * forward it to the leader, because the node's bootstrap servers may not include the leader.
    */
   private static final byte MAY_FORWARD = 1;
 
@@ -72,9 +75,9 @@ final class QuorumDescriber implements MetadataQuorumSource {
       new AtomicReference<>(CompletableFuture.completedFuture(Optional.empty()));
 
   /**
-   * Creates the describer.
+   * Creates the component that responds to DescribeQuorum requests.
    *
-   * @param localServer null on a broker-only node
+   * @param localServer the embedded ZooKeeper server, or null on a broker-only node
    * @param transport connects to the controllers' {@link
    *     ControllerHandshakeRequest#DESCRIBE_QUORUM} service
    */
@@ -207,7 +210,10 @@ final class QuorumDescriber implements MetadataQuorumSource {
     return codecs.of(Response.class, RESPONSE_VERSION);
   }
 
-  /** Sends the request, which is a single byte, and reads the leader's response. */
+  /**
+   * Asks a controller for the quorum state with a one-byte request, and reads the DescribeQuorum
+   * response that the leader produced.
+   */
   private final class Requester extends SimpleChannelInboundHandler<ByteBuf> {
     private final CompletableFuture<Optional<QuorumState>> result;
 

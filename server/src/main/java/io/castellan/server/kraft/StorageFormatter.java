@@ -99,7 +99,10 @@ final class StorageFormatter {
     return unformatted;
   }
 
-  /** Returns the voters to store, which are none on a broker-only node. */
+  /**
+   * Returns the quorum voters to write to {@code meta.properties}. The list is empty on a
+   * broker-only node.
+   */
   private List<QuorumVoter> voters() {
     if (Stream.of(Option.STANDALONE, Option.INITIAL_CONTROLLERS, Option.NO_INITIAL_CONTROLLERS)
             .filter(options::has)

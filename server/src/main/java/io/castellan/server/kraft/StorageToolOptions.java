@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 
 /** The options of a {@code kafka-storage.sh} command. */
 final class StorageToolOptions {
-  /** An option, with Apache Kafka's names. */
+  /**
+   * A command-line option of {@code kafka-storage.sh}, with the same long and short name as in
+   * Apache Kafka.
+   */
   enum Option {
     HELP("--help", "-h", false),
     CONFIG("--config", "-c", true),

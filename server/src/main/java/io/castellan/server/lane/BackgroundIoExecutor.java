@@ -27,10 +27,11 @@ public final class BackgroundIoExecutor implements Executor {
   private long lastSubmitMs;
 
   /**
-   * Creates the executor.
+   * Creates an executor for background disk I/O.
    *
    * @param lane the lane that runs the tasks
-   * @param quietMs how long after the last submission the tasks start to run
+   * @param quietMs how long no new task must have been submitted before the queued tasks start to
+   *     run
    */
   public BackgroundIoExecutor(Lane lane, int quietMs) {
     this.lane = lane;

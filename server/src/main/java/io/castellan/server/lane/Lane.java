@@ -71,7 +71,8 @@ public final class Lane implements Executor, AutoCloseable {
   private volatile boolean threadWaitsForHold;
   private volatile boolean closing;
   private volatile boolean failed;
-  // The following fields are accessed only by the thread that holds the lane.
+  // The following fields are accessed only by the thread that is currently running the lane's
+  // tasks.
   private long timerSequence;
   private @Nullable Executor inlineCallerExecutor;
   private @Nullable ScheduledTaskHandle wakeUpTimer;
@@ -162,8 +163,8 @@ public final class Lane implements Executor, AutoCloseable {
    * on any thread after {@link #enqueue}.
    */
   public void wake() {
-    // The fence publishes the queued task before this thread checks whether another thread is
-    // running the lane's tasks; see enqueue().
+    // The memory fence makes the queued task visible to other threads before the check below, which
+    // tests whether one of them is running the lane. See enqueue().
     VarHandle.fullFence();
     if (holder.get() == null) {
       LockSupport.unpark(thread);
@@ -218,8 +219,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   private void runInline(@Nullable Executor callerExecutor) {
-    // The fence publishes the queued task before this thread checks whether another thread is
-    // running the lane's tasks; see enqueue().
+    // The memory fence makes the queued task visible to other threads before the check below, which
+    // tests whether one of them is running the lane. See enqueue().
     VarHandle.fullFence();
     Thread caller = Thread.currentThread();
     // If another thread is running the lane, the task is not lost: that thread checks the queue
@@ -280,8 +281,8 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Returns the executor that was passed to {@link #executeInline} by the thread now running the
-   * lane's tasks, or null if there is none. Call only on the lane.
+   * Returns the executor that the current thread passed to {@link #executeInline}, or null if it
+   * passed none. Call only from a task of this lane.
    */
   public @Nullable Executor inlineCallerExecutor() {
     return inlineCallerExecutor;

@@ -20,15 +20,15 @@ public final class ReverseOrderResourceCloser implements AutoCloseable {
 
   private final Deque<Entry> entries = new ArrayDeque<>();
 
-  /** Registers a resource and returns it. */
+  /** Registers a resource to be closed later, and returns that resource. */
   public <T extends AutoCloseable> T add(T resource) {
     return addUnlessInUse(resource, () -> false);
   }
 
   /**
-   * Registers and returns a resource that is not closed while it is still in use. For example, a
-   * thread may hang in a write to a failed disk. If the data directory were unlocked meanwhile,
-   * another server could be using the files when that write finally completes.
+   * Registers a resource to be closed later unless it is still in use then, and returns the
+   * resource. An example is the data directory lock while a thread hangs in a write to a failed
+   * disk. If the lock were released, that write could later hit files that another server is using.
    *
    * @param inUse evaluated just before the resource would be closed; if true, the resource stays
    *     open until the process exits

@@ -1,6 +1,6 @@
 /**
- * Ordered shutdown of the components that a server opens while it starts, and the mode in which a
- * server shares its JVM with another application.
+ * Support for starting and stopping a server. This package closes a server's components in order at
+ * shutdown. It also records whether the server is embedded in another application's JVM.
  */
 @NullMarked
 package io.castellan.server.lifecycle;

@@ -31,10 +31,11 @@ final class LogMessageRateLimiter {
   private final Map<String, Bucket> buckets = new ConcurrentHashMap<>();
 
   /**
-   * Creates a limiter.
+   * Creates a rate limiter for log messages.
    *
-   * @param burst the number of lines that one statement may log before it is limited
-   * @param reportScheduler runs a task after the period over which suppressed lines are counted
+   * @param burst the number of lines that one log statement may write before it is limited
+   * @param reportScheduler runs, after a delay, the task that reports how many lines were
+   *     suppressed
    */
   LogMessageRateLimiter(int burst, LongSupplier nanoTime, Executor reportScheduler) {
     this.burst = burst;

@@ -87,9 +87,10 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
   }
 
   /**
-   * Installs the filter in a context, where it survives configuration reloads.
+   * Installs the filter in a Logback context. The filter stays installed when the logging
+   * configuration is reloaded.
    *
-   * @param limiter null for no rate limit
+   * @param limiter the rate limiter, or null for no rate limit
    */
   static void install(LoggerContext context, @Nullable LogMessageRateLimiter limiter) {
     LogMessageSanitizingFilter filter = new LogMessageSanitizingFilter(limiter);

@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and changes logger levels at runtime. Changes last until the next restart. With another
- * back end than Logback, or in {@link EmbeddedServerFlag}, there are no loggers to manage.
+ * Reads and changes logger levels at runtime. Changes last until the next restart. No loggers are
+ * managed if the logging back end is not Logback, or in embedded mode ({@link EmbeddedServerFlag}).
  * Thread-safe.
  */
 public final class LoggerLevelManager {
   /** The name of the root logger. */
   public static final String ROOT = "root";
 
-  /** The valid levels. {@code FATAL} is an alias for {@code ERROR}. */
+  /** The valid log levels. {@code FATAL} is an alias for {@code ERROR}. */
   public static final List<String> LEVELS =
       List.of("DEBUG", "ERROR", "FATAL", "INFO", "TRACE", "WARN");
 
@@ -47,7 +47,10 @@ public final class LoggerLevelManager {
         && LoggerFactory.getILoggerFactory().getClass().getName().startsWith("ch.qos.logback.");
   }
 
-  /** A separate class, so that Logback's classes are needed only if it is the logging back end. */
+  /**
+   * Holds all code that uses Logback. It is a separate class, so that Logback is loaded only if it
+   * is the logging back end.
+   */
   private static final class Logback {
     private static LoggerContext context() {
       return (LoggerContext) LoggerFactory.getILoggerFactory();

@@ -15,7 +15,10 @@ public final class ConsoleMain {
 
   private ConsoleMain() {}
 
-  /** Starts the console, whose event loop then keeps the process running. */
+  /**
+   * Starts the web console. Its event loop thread keeps the process running after this method
+   * returns.
+   */
   public static void main(String[] arguments) {
     List<String> args = List.of(arguments);
     if (args.contains("--help") || args.contains("-h")) {

@@ -17,7 +17,7 @@ public final class KafkaTools {
 
   private KafkaTools() {}
 
-  /** Runs a tool and exits. */
+  /** Runs the Kafka tool that the first argument names, and exits with that tool's exit code. */
   public static void main(String[] arguments) throws InterruptedException {
     String tool = arguments.length == 0 ? "none" : arguments[0];
     List<String> toolArgs =

@@ -26,7 +26,9 @@ public final class ZooKeeperTools {
 
   private ZooKeeperTools() {}
 
-  /** Runs a tool and exits. */
+  /**
+   * Runs the ZooKeeper tool that the first argument names, and exits with that tool's exit code.
+   */
   public static void main(String[] arguments) {
     String tool = arguments.length == 0 ? "none" : arguments[0];
     List<String> toolArgs =

@@ -9,12 +9,12 @@ public final class ConcurrentCounter {
 
   ConcurrentCounter() {}
 
-  /** Adds one. */
+  /** Increments the counter. */
   public void increment() {
     count.increment();
   }
 
-  /** Adds to the count. */
+  /** Adds the given amount to the counter. */
   public void add(long amount) {
     count.add(amount);
   }

@@ -19,7 +19,7 @@ public final class ConcurrentSummaryMetric implements ReadableHistogram {
   private final AtomicReference<@Nullable AtomicLongArray> buckets = new AtomicReference<>();
   private final SlidingWindowHistogram window = new SlidingWindowHistogram();
 
-  /** Records a value. */
+  /** Adds a value to this metric's statistics. A negative value counts as 0. */
   public void add(long value) {
     long counted = Math.max(0, value);
     AtomicLongArray bucketCounts = buckets.get();
@@ -42,7 +42,8 @@ public final class ConcurrentSummaryMetric implements ReadableHistogram {
       return SummaryMetricSnapshot.NONE;
     }
     long largest = max.get();
-    // The minimum is still unset while the first value is being recorded.
+    // Cap the minimum at the maximum, because another thread may have counted the first value but
+    // not yet updated the minimum.
     return new SummaryMetricSnapshot(
         count, sum.sum(), Math.min(min.get(), largest), largest, window.recent(counts));
   }

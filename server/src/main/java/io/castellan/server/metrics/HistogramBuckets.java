@@ -30,7 +30,7 @@ final class HistogramBuckets {
     return EXACT + (exponent - EXACT_BITS) * SUB + sub;
   }
 
-  /** Returns the largest value in a bucket. */
+  /** Returns the largest value that falls into the histogram bucket with this index. */
   static long upperBound(int index) {
     if (index < EXACT) {
       return index;

@@ -28,7 +28,7 @@ public final class KeyedCounters {
     }
   }
 
-  /** Returns the counters, sorted by key. */
+  /** Returns the counter of every key, sorted by key. */
   Map<String, SingleWriterCounter> byKey() {
     return new TreeMap<>(byKey);
   }

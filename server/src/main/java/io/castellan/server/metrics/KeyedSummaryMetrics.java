@@ -31,7 +31,7 @@ public final class KeyedSummaryMetrics {
     return added;
   }
 
-  /** Returns the summaries, sorted by key. */
+  /** Returns the summary metric of every key, sorted by key. */
   Map<String, SummaryMetric> byKey() {
     return new TreeMap<>(byKey);
   }

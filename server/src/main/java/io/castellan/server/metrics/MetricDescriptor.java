@@ -19,12 +19,18 @@ public record MetricDescriptor(
     @Nullable String prometheusName,
     @Nullable String alias) {
 
-  /** Describes a metric without an MBean, which is exported under exactly this name. */
+  /**
+   * Describes a metric that has no MBean and is exported to Prometheus under exactly the given
+   * name.
+   */
   public static MetricDescriptor of(String name, String help) {
     return new MetricDescriptor(name, help, null, false, name, null);
   }
 
-  /** Returns a copy with a Prometheus name that is not derived from the MBean name. */
+  /**
+   * Returns a copy of this metric descriptor that uses the given Prometheus name, instead of one
+   * derived from the MBean name.
+   */
   public MetricDescriptor withPrometheusName(String newName) {
     return new MetricDescriptor(name, help, mbeanType, isAttribute, newName, alias);
   }
@@ -37,7 +43,7 @@ public record MetricDescriptor(
     return new MetricDescriptor(name, help, mbeanType, isAttribute, prometheusName, secondName);
   }
 
-  /** Returns a copy that is exported only over JMX. */
+  /** Returns a copy of this metric descriptor that is exported over JMX but not to Prometheus. */
   public MetricDescriptor jmxOnly() {
     return withPrometheusName("");
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param namesAndValues each label's name followed by its value, in export order
  */
 public record MetricLabels(List<String> namesAndValues) {
-  /** The labels of a metric that has only one time series. */
+  /** The empty set of labels, for a metric that has only one time series. */
   public static final MetricLabels NONE = new MetricLabels(List.of());
 
   /**
@@ -32,7 +32,7 @@ public record MetricLabels(List<String> namesAndValues) {
     return new MetricLabels(present);
   }
 
-  /** Returns these labels followed by one more. */
+  /** Returns a copy of these metric labels with the given label appended. */
   public MetricLabels with(String name, String value) {
     List<String> extended = new ArrayList<>(namesAndValues);
     extended.add(name);

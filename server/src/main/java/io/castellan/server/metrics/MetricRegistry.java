@@ -17,17 +17,24 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
- * The metrics of one server. Each is declared here once, and every exporter reads it from here.
+ * The registry of one server's metrics. Each metric is declared here once, and every exporter reads
+ * it from here.
  *
- * <p>The registry is thread-safe, and no request uses it. {@link #read} evaluates gauges, so it
- * must run on a thread that may read their state: the ensemble lane for ZooKeeper, and any thread
- * for the broker.
+ * <p>The registry is thread-safe and is not accessed on the request path. {@link #read} evaluates
+ * gauges, so it must run on a thread that may read their state: the ensemble lane for ZooKeeper,
+ * and any thread for the broker.
  */
 public final class MetricRegistry {
-  /** The label of ZooKeeper's metrics that have one value per key, such as per namespace. */
+  /**
+   * The name of the label that holds the key, such as the namespace, for ZooKeeper metrics that
+   * have one value per key.
+   */
   public static final String KEY_LABEL = "key";
 
-  /** The interval at which the window of recent values advances. */
+  /**
+   * The interval at which the sliding window of each histogram advances. Percentiles are computed
+   * over this window.
+   */
   static final long WINDOW_STEP_MS = 60_000;
 
   private static final List<Boolean> ONE_SERIES = List.of(true);
@@ -40,16 +47,19 @@ public final class MetricRegistry {
   private final List<Runnable> resetters = new ArrayList<>();
 
   /**
-   * Defers declarations until the registry is first used, so that they do not slow down startup.
+   * Registers a function that declares metrics. It runs only when the registry is first read, so
+   * that it does not slow down startup.
    */
   public synchronized void declareLazily(Consumer<MetricRegistry> declarations) {
     deferred.add(declarations);
   }
 
   /**
-   * Starts a set of metrics that have one time series per entity.
+   * Creates a set of metrics that have one time series for each measured object, such as each
+   * partition.
    *
-   * @param entities lists the current entities, whose number must be bounded; must not block
+   * @param entities lists the objects that currently exist; it must not block, and their number
+   *     must be bounded
    */
   public synchronized <E> MetricSet<E> forEach(
       Supplier<? extends Collection<E>> entities, Function<E, MetricLabels> labels) {
@@ -58,18 +68,24 @@ public final class MetricRegistry {
     return set;
   }
 
-  /** Starts a set of metrics of one entity. Attributes of the same MBean must share a set. */
+  /**
+   * Creates a set of metrics that all measure the same single object. Metrics that are attributes
+   * of the same MBean must be in the same set.
+   */
   public <E> MetricSet<E> forOne(E entity, MetricLabels labels) {
     List<E> one = List.of(entity);
     return forEach(() -> one, unused -> labels);
   }
 
-  /** Declares a gauge. JMX reports the value's own type, which should match Apache Kafka's. */
+  /**
+   * Declares a gauge. JMX exposes the value with its Java type, so that type should be the same as
+   * in Apache Kafka's metric.
+   */
   public void gauge(MetricDescriptor descriptor, Supplier<?> value) {
     add(descriptor, MetricType.GAUGE, "", value);
   }
 
-  /** Declares a ZooKeeper gauge. */
+  /** Declares a gauge for a ZooKeeper server metric. */
   public void gauge(String name, Supplier<Number> value) {
     gauge(describe(name), value);
   }
@@ -83,13 +99,16 @@ public final class MetricRegistry {
     gauge(describe(name), () -> value);
   }
 
-  /** Declares a ZooKeeper gauge that has one value per key. */
+  /**
+   * Declares a ZooKeeper gauge metric that has a separate value for each key, such as each
+   * namespace.
+   */
   public void gaugeSet(String name, Supplier<Map<String, Number>> values) {
     forEachKey(values).gauge(describe(name), Map.Entry::getValue);
   }
 
   /**
-   * Declares a counter whose total the caller maintains.
+   * Declares a counter metric whose value is read from {@code count}.
    *
    * @param unit what is counted, such as {@code bytes}
    */
@@ -97,14 +116,14 @@ public final class MetricRegistry {
     add(descriptor, MetricType.COUNTER, unit, count::getAsLong);
   }
 
-  /** Declares a ZooKeeper counter that one thread owns. */
+  /** Declares a counter for a ZooKeeper metric. Only one thread may update the counter. */
   public SingleWriterCounter counter(String name) {
     SingleWriterCounter counter = unlistedCounter();
     counter(describe(name), "", counter::value);
     return counter;
   }
 
-  /** Declares a ZooKeeper counter whose total the caller maintains. */
+  /** Declares a counter for a ZooKeeper metric whose value is read from {@code count}. */
   public void counter(String name, LongSupplier count) {
     ResettableCount resettable = new ResettableCount(count);
     onReset(resettable::reset);
@@ -129,7 +148,10 @@ public final class MetricRegistry {
     return counter;
   }
 
-  /** Declares a ZooKeeper counter that has one total per key. Only one thread may update it. */
+  /**
+   * Declares a ZooKeeper counter metric that has a separate count for each key, such as each
+   * namespace. Only one thread may update it.
+   */
   public KeyedCounters counterSet(String name, int maxKeys) {
     KeyedCounters counters = new KeyedCounters(maxKeys);
     onReset(counters::reset);
@@ -147,7 +169,10 @@ public final class MetricRegistry {
     add(descriptor, MetricType.TIMER, "calls", () -> micros);
   }
 
-  /** Declares the share of time that threads have spent in some state since they started. */
+  /**
+   * Declares a metric for the fraction of time that threads have spent in a given state, such as
+   * idle, since they started.
+   */
   public void timeShare(MetricDescriptor descriptor, Supplier<ThreadTimeRatio> share) {
     add(descriptor, MetricType.TIME_SHARE, "percent", share);
   }
@@ -160,7 +185,10 @@ public final class MetricRegistry {
     return summary;
   }
 
-  /** Declares one ZooKeeper summary per key. Only one thread may update them. */
+  /**
+   * Declares a ZooKeeper summary metric that has separate statistics for each key, such as each
+   * namespace. Only one thread may update it.
+   */
   public KeyedSummaryMetrics summarySet(String name, SummaryMetric.Detail detail, int maxKeys) {
     KeyedSummaryMetrics summaries = new KeyedSummaryMetrics(maxKeys);
     onReset(summaries::reset);
@@ -168,19 +196,26 @@ public final class MetricRegistry {
     return summaries;
   }
 
-  /** Adds metrics whose names are known only when they are read. They have no MBeans. */
+  /**
+   * Registers a supplier of metrics whose names are not known until they are read. These metrics
+   * are not exported over JMX.
+   */
   public synchronized void collector(Supplier<List<MetricsSnapshot.Family>> collector) {
     collectors.add(collector);
   }
 
   /**
-   * Adds a step of {@link #refresh}, for gauges whose values must be fetched from other threads.
+   * Registers a function that {@link #refresh} calls to fetch new values for gauges whose data
+   * belongs to other threads.
    */
   public synchronized void onRefresh(Supplier<CompletableFuture<?>> refresher) {
     refreshers.add(refresher);
   }
 
-  /** Updates the gauges that report fetched values. May never complete during shutdown. */
+  /**
+   * Asynchronously fetches new values for the gauges that report cached data. The returned future
+   * may never complete if the server is shutting down.
+   */
   public synchronized CompletableFuture<Void> refresh() {
     runDeferredDeclarations();
     return CompletableFuture.allOf(
@@ -209,7 +244,10 @@ public final class MetricRegistry {
     return new MetricsSnapshot(families);
   }
 
-  /** Keeps percentiles limited to recent values, for as long as the lane runs. */
+  /**
+   * Schedules a periodic task on the lane that advances every histogram's sliding window, so that
+   * percentiles cover only recent values.
+   */
   public void advanceWindowsOn(Lane lane) {
     lane.execute(
         () ->

@@ -20,15 +20,19 @@ import java.util.function.ToLongFunction;
  */
 public final class MetricSet<E> {
   /**
-   * One metric of a set.
+   * One metric in a {@link MetricSet}.
    *
    * @param unit what a counter counts, which JMX reports as {@code EventType}
-   * @param source returns an entity's {@link Number}, {@link String}, {@link ThreadTimeRatio} or
-   *     {@link Distribution}, or a {@link Supplier} of a number that is slow to compute
+   * @param source returns the value for a measured object: a {@link Number}, {@link String}, {@link
+   *     ThreadTimeRatio} or {@link Distribution}, or a {@link Supplier} of a number that is slow to
+   *     compute
    */
   public record Metric<E>(
       MetricDescriptor descriptor, MetricType type, String unit, Function<E, ?> source) {
-    /** Returns the current value for an entity. A distribution is returned as its snapshot. */
+    /**
+     * Returns this metric's current value for one measured object, such as a partition. For a
+     * histogram, it returns a snapshot.
+     */
     public Object read(E entity) {
       Object value = source.apply(entity);
       return value instanceof ReadableHistogram distribution ? distribution.read() : value;
@@ -49,7 +53,10 @@ public final class MetricSet<E> {
     this.labels = labels;
   }
 
-  /** Declares a gauge. JMX reports the value's own type, which should match Apache Kafka's. */
+  /**
+   * Declares a gauge. JMX exposes the value with its Java type, so that type should be the same as
+   * in Apache Kafka's metric.
+   */
   public void gauge(MetricDescriptor descriptor, Function<E, ?> value) {
     add(descriptor, MetricType.GAUGE, "", value);
   }

@@ -2,13 +2,16 @@ package io.castellan.server.metrics;
 
 /** The kinds of metrics. The kind determines the type of a value and how exporters present it. */
 public enum MetricType {
-  /** A number or a string that can change freely. */
+  /** A gauge, which reports a current value. The value is a number or a string. */
   GAUGE,
 
-  /** A total that only grows. JMX also reports its rates. */
+  /** A counter, whose value only increases. JMX also reports how fast it increases. */
   COUNTER,
 
-  /** A {@link ThreadTimeRatio}: the part of the time that threads spend in some state. */
+  /**
+   * The fraction of time that threads spend in a given state, such as idle. The value is a {@link
+   * ThreadTimeRatio}.
+   */
   TIME_SHARE,
 
   /** A distribution of durations, recorded in microseconds and exported in milliseconds. */

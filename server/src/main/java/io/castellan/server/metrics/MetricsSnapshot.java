@@ -4,14 +4,15 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The values of all metrics in a registry, with gauges first and each part sorted by name. Any
- * thread may write it out, and that thread evaluates the slow gauges.
+ * A snapshot of all metrics in a registry. Gauges come first, then the other metrics, and both
+ * groups are sorted by name. Any thread may format the snapshot. Gauges that are slow to compute
+ * are evaluated only then.
  */
 public record MetricsSnapshot(List<Family> families) {
   /** A snapshot without metrics. */
   public static final MetricsSnapshot EMPTY = new MetricsSnapshot(List.of());
 
-  /** The time series of one metric. */
+  /** One metric with the current values of all its time series. */
   public record Family(MetricDescriptor descriptor, MetricType type, List<Sample> samples) {
     public String name() {
       return descriptor.name();
@@ -24,7 +25,10 @@ public record MetricsSnapshot(List<Family> families) {
    * @param reading the value, or a {@link Supplier} of it if it is slow to compute
    */
   public record Sample(MetricLabels labels, Object reading) {
-    /** Returns a number, a string, a {@link ThreadTimeRatio} or a {@link SummaryMetricSnapshot}. */
+    /**
+     * Returns the sample's value, computing it now if that was deferred. It is a number, a string,
+     * a {@link ThreadTimeRatio} or a {@link SummaryMetricSnapshot}.
+     */
     public Object value() {
       return reading instanceof Supplier<?> slow ? slow.get() : reading;
     }

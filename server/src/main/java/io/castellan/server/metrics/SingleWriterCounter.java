@@ -9,12 +9,12 @@ public final class SingleWriterCounter {
 
   SingleWriterCounter() {}
 
-  /** Adds one. Only the owning thread may call this. */
+  /** Increments the counter. Only the thread that owns the counter may call this. */
   public void increment() {
     add(1);
   }
 
-  /** Adds to the count. Only the owning thread may call this. */
+  /** Adds the given amount to the counter. Only the thread that owns the counter may call this. */
   public void add(long amount) {
     count.setOpaque(count.getPlain() + amount);
   }

@@ -11,8 +11,9 @@ import java.util.List;
  */
 final class SlidingWindowHistogram {
   /**
-   * The number of snapshots kept. The window spans between {@code STEPS - 1} and {@code STEPS}
-   * intervals between calls of {@link #advance}.
+   * The number of histogram snapshots that the sliding window keeps. Each call of {@link #advance}
+   * adds one, so the window covers between {@code STEPS - 1} and {@code STEPS} of the intervals
+   * between calls.
    */
   static final int STEPS = 5;
 
@@ -43,8 +44,8 @@ final class SlidingWindowHistogram {
   }
 
   /**
-   * Subtracts the counts recorded before the window from the given bucket counts. Modifies and
-   * returns the given array.
+   * Converts all-time histogram bucket counts into the counts for the sliding window, by
+   * subtracting the counts from the window's start. Modifies and returns the given array.
    */
   long[] recent(long[] cumulative) {
     List<long[]> steps = history;

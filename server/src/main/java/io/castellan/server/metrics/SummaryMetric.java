@@ -97,7 +97,10 @@ public final class SummaryMetric implements ReadableHistogram {
     return large;
   }
 
-  /** Returns the statistics since the last reset. */
+  /**
+   * Returns the count, sum, minimum and maximum of the values recorded since the last reset, and a
+   * histogram of the recent ones.
+   */
   @Override
   public SummaryMetricSnapshot read() {
     AtomicLongArray currentCells = cells;
@@ -114,8 +117,8 @@ public final class SummaryMetric implements ReadableHistogram {
 
   @Override
   public void advanceWindow() {
-    // A reset replaces the cells before the window, so reading the window first never pairs a new
-    // window with old counts.
+    // Read {@code window} before {@code cells}. A concurrent reset replaces them in the opposite
+    // order, so a new window never receives the counts from before the reset.
     SlidingWindowHistogram currentWindow = window;
     currentWindow.advance(buckets(cells));
   }
@@ -128,7 +131,7 @@ public final class SummaryMetric implements ReadableHistogram {
     return buckets;
   }
 
-  /** Discards all values. May be called on any thread. */
+  /** Discards all values that this metric has recorded. May be called on any thread. */
   public void reset() {
     resetting = true;
   }

@@ -5,14 +5,14 @@ import java.math.RoundingMode;
 import java.util.Arrays;
 
 /**
- * An immutable snapshot of a summary. As in Apache Kafka and ZooKeeper, percentiles cover recent
- * values, and the count, sum, mean, minimum and maximum cover all values.
+ * An immutable snapshot of a summary metric's statistics. As in Apache Kafka and ZooKeeper,
+ * percentiles cover only recent values. The count, sum, mean, minimum and maximum cover all values.
  *
  * @param count the number of values
  * @param sum the sum of all values
  * @param min the minimum; 0 if there are no values
  * @param max the maximum; 0 if there are no values
- * @param buckets the number of recent values in each bucket; must not be modified
+ * @param buckets the number of recent values in each histogram bucket; must not be modified
  */
 // An array in a record is mutable and breaks equals(). That is harmless here, because each snapshot
 // has a single reader and is never compared.
@@ -53,7 +53,7 @@ public record SummaryMetricSnapshot(long count, long sum, long min, long max, lo
     return max;
   }
 
-  /** Returns the number of recent values. */
+  /** Returns the number of values in the sliding window from which percentiles are computed. */
   public long recentCount() {
     return Arrays.stream(buckets).sum();
   }
@@ -75,7 +75,7 @@ public record SummaryMetricSnapshot(long count, long sum, long min, long max, lo
         : Math.sqrt(Math.max(0, squares - recentSum * recentSum / total) / (total - 1));
   }
 
-  /** Returns the statistics of this snapshot's values and another's together. */
+  /** Merges this snapshot with another one and returns the statistics over the values of both. */
   public SummaryMetricSnapshot merge(SummaryMetricSnapshot other) {
     if (count == 0 || other.count == 0) {
       return count == 0 ? other : this;

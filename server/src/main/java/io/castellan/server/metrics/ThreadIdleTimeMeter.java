@@ -7,7 +7,10 @@ import java.util.concurrent.TimeUnit;
 
 /** Measures the idle time of a set of threads as elapsed time minus CPU time. Thread-safe. */
 public final class ThreadIdleTimeMeter {
-  /** The shortest period over which {@link #recentRatio} is measured, once that much has passed. */
+  /**
+   * The minimum length of the period that {@link #recentRatio} measures. The period is shorter only
+   * right after the threads have started.
+   */
   private static final long MIN_PERIOD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   private final ThreadMXBean threads = ManagementFactory.getThreadMXBean();
@@ -17,7 +20,7 @@ public final class ThreadIdleTimeMeter {
   private ThreadTimeRatio nextPeriodStart = periodStart;
 
   /**
-   * Creates a meter.
+   * Creates a meter for the idle time of some threads.
    *
    * @param threadIds the threads, which must stay alive while this object is in use
    * @param startNanos the {@link System#nanoTime} before the threads started
@@ -27,7 +30,10 @@ public final class ThreadIdleTimeMeter {
     this.startNanos = startNanos;
   }
 
-  /** Returns the average time that each thread has not been using the CPU since it started. */
+  /**
+   * Returns how long the threads have been idle (not using the CPU) since they started, averaged
+   * over the threads.
+   */
   public ThreadTimeRatio sinceStart() {
     long cpuNanos = 0;
     for (long id : threadIds) {
@@ -39,7 +45,10 @@ public final class ThreadIdleTimeMeter {
         Math.max(0, elapsed - cpuNanos / Math.max(1, threadIds.size())), elapsed);
   }
 
-  /** Returns the idle share, from 0 to 1, of the time since an earlier call of this method. */
+  /**
+   * Returns the fraction of time, from 0 to 1, that the threads have recently been idle. The
+   * measured period starts at an earlier call of this method.
+   */
   public synchronized double recentRatio() {
     ThreadTimeRatio now = sinceStart();
     if (now.elapsedNanos() - nextPeriodStart.elapsedNanos() >= MIN_PERIOD_NANOS) {

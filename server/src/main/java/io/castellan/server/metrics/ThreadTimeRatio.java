@@ -7,7 +7,10 @@ package io.castellan.server.metrics;
  * @param elapsedNanos the length of the observed period
  */
 public record ThreadTimeRatio(long nanos, long elapsedNanos) {
-  /** Returns the share of the period, from 0 to 1. */
+  /**
+   * Returns the fraction of the observed period, from 0 to 1, that the threads spent in the
+   * measured state.
+   */
   public double ratio() {
     return elapsedNanos <= 0 ? 0 : Math.max(0, Math.min(1, (double) nanos / elapsedNanos));
   }

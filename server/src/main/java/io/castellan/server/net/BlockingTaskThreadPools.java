@@ -16,7 +16,10 @@ import java.util.concurrent.TimeUnit;
 public final class BlockingTaskThreadPools {
   private static final int IDLE_MS = 10_000;
 
-  /** The pools outlive a server, and their threads must not stay behind in an application's JVM. */
+  /**
+   * The idle timeout of pool threads when the server is embedded in another application. It is very
+   * short, so that no threads linger in that application's JVM after the server has stopped.
+   */
   private static final int EMBEDDED_IDLE_MS = 1;
 
   private static final Executor CPU_POOL =

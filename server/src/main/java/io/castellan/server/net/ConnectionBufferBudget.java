@@ -133,10 +133,9 @@ final class ConnectionBufferBudget {
     }
 
     /**
-     * Returns whether this connection should pause reading so that other connections can free their
-     * buffers. Connections that are closed for exceeding the buffer memory limit free their buffers
-     * in event loop tasks. Those tasks run only after the event loop has read from all ready
-     * sockets.
+     * Returns whether this connection should pause reading until other connections have freed their
+     * buffers. When a connection is closed for exceeding the memory limit, an event loop task frees
+     * its buffers. That task cannot run until the event loop has stopped reading from its sockets.
      */
     boolean shouldYield() {
       return measuredBytes > 0 && releasing.get() > 0;
@@ -186,8 +185,8 @@ final class ConnectionBufferBudget {
           maxBytes);
       releasing.incrementAndGet();
       InboundBackpressureHandler.abort(channel);
-      // Closing the connection makes its decoder release its buffers in channelInactive. That
-      // happens before this task runs, so the task can count the memory as released.
+      // Closing the connection makes its decoder release its buffers in channelInactive. The task
+      // queued here runs after channelInactive, so it can count that memory as released.
       channel.eventLoop().execute(releasing::decrementAndGet);
     }
   }

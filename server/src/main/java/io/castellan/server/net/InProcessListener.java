@@ -66,7 +66,10 @@ public final class InProcessListener implements AutoCloseable {
     return (LocalAddress) channel.localAddress();
   }
 
-  /** Returns the connections' event loop, which in-process clients may also use. */
+  /**
+   * Returns the event loop that serves this listener's connections. Clients in this process may use
+   * it too.
+   */
   public EventLoopGroup eventLoops() {
     return loops;
   }

@@ -49,7 +49,10 @@ final class LargeRequestThrottler {
     return Math.max(0, resumeNanos - loop.ticker().nanoTime());
   }
 
-  /** Records that a large request which started at the given time has been handled. */
+  /**
+   * Records that the event loop has finished processing a large request. If that was slow, further
+   * large requests are delayed briefly.
+   */
   void onHandled(long startNanos) {
     long nowNanos = loop.ticker().nanoTime();
     if (nowNanos - startNanos >= SLOW_NANOS) {

@@ -20,7 +20,10 @@ final class LengthPrefixedRequestBoundaryFinder implements RequestBoundaryFinder
 
   private int prefix;
 
-  /** The remaining bytes of the current frame's body; 0 while reading a prefix. */
+  /**
+   * The number of bytes still to be read from the current frame's body; 0 while the length prefix
+   * is being read.
+   */
   private long bodyBytesLeft;
 
   private long bodyBytesSeen;

@@ -8,7 +8,7 @@ import io.netty.channel.ChannelHandler;
  * and authentication before passing a connection to the server. Thread-safe.
  */
 public interface MultiplexedZooKeeperPort {
-  /** The protocols that share the port. */
+  /** The ZooKeeper protocols that are multiplexed on the same port. */
   enum Protocol {
     CLIENT,
     QUORUM,
@@ -23,8 +23,8 @@ public interface MultiplexedZooKeeperPort {
   void serve(Protocol protocol, ChannelHandler initializer);
 
   /**
-   * Returns the security initializer for outgoing connections that use the given protocol on
-   * another server's shared port.
+   * Returns the initializer that secures an outgoing connection to another server's multiplexed
+   * port and selects the given protocol.
    */
   ChannelSecurityInitializer connecting(Protocol protocol);
 }

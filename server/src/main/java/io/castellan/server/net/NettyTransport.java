@@ -78,7 +78,10 @@ public record NettyTransport(
         && !"nio".equals(System.getProperty("castellan.transport"));
   }
 
-  /** Returns a transport with the same event loops and the given connection security. */
+  /**
+   * Returns a copy of this transport that shares its event loops but installs the given security
+   * handlers, such as TLS, on connections.
+   */
   public NettyTransport withSecurity(ChannelSecurityInitializer newSecurity) {
     return new NettyTransport(name, eventLoops, serverChannel, clientChannel, newSecurity);
   }

@@ -19,7 +19,7 @@ import java.util.function.Function;
  * connection attempt. Thread-safe.
  */
 public final class OffloadingDnsResolver extends AddressResolverGroup<InetSocketAddress> {
-  /** The resolver shared by the whole process. */
+  /** The DNS resolver instance that the whole process shares. */
   public static final OffloadingDnsResolver INSTANCE =
       new OffloadingDnsResolver(InetAddress::getAllByName);
 
@@ -29,7 +29,9 @@ public final class OffloadingDnsResolver extends AddressResolverGroup<InetSocket
   /** A blocking host name lookup. */
   @FunctionalInterface
   interface HostResolver {
-    /** Returns at least one address, blocking as long as necessary. */
+    /**
+     * Resolves a host name to one or more addresses. The call blocks until the lookup completes.
+     */
     InetAddress[] find(String host) throws UnknownHostException;
   }
 

@@ -67,7 +67,10 @@ public final class RebindableQuorumListener implements AutoCloseable {
     }
   }
 
-  /** Accepts this listener's connections from a shared port. */
+  /**
+   * Starts accepting the connections of the given protocol through a port that is shared with other
+   * protocols.
+   */
   public void acceptFrom(
       MultiplexedZooKeeperPort port, MultiplexedZooKeeperPort.Protocol protocol) {
     port.serve(protocol, initializer);

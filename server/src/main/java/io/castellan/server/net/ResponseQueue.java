@@ -376,7 +376,10 @@ public final class ResponseQueue {
     backpressure.closeAfterWrites();
   }
 
-  /** One request's position in the response order. */
+  /**
+   * A placeholder in the queue for the response to one request. It ensures that responses are sent
+   * in request order.
+   */
   private static final class Slot implements OneShotResponseHandle {
     private static final AtomicIntegerFieldUpdater<Slot> STATE =
         AtomicIntegerFieldUpdater.newUpdater(Slot.class, "state");
@@ -444,8 +447,8 @@ public final class ResponseQueue {
     }
 
     /**
-     * Marks the response as ready to write, unless it was discarded because the connection closed.
-     * Called on the event loop when the completed response reaches it.
+     * Marks the response as ready to write, unless the connection has closed in the meantime.
+     * Called on the event loop once another thread has handed the completed response over.
      */
     void onArrived() {
       arrived = state == DONE;

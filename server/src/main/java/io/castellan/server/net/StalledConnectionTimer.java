@@ -17,8 +17,8 @@ final class StalledConnectionTimer implements Runnable {
   static final long PERIOD_MS = 60_000;
 
   /**
-   * The maximum number of timer periods ({@link #PERIOD_MS}) that a half-closed or closing
-   * connection stays open while the server has not yet produced its response.
+   * How many periods of {@link #PERIOD_MS} a half-closed or closing connection may wait for the
+   * server to produce a response. After that, the connection is closed.
    */
   static final int MAX_SILENT_PERIODS = 10;
 

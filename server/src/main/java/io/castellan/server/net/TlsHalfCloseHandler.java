@@ -113,10 +113,10 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
       ctx.channel().close();
       return;
     }
-    // The end-of-input event must follow the first decrypted bytes. The SslHandler may deliver
-    // those bytes in an event loop task that it queues after the handshake. To run after that task,
-    // the event is fired from two nested execute() calls. A handshake that fails or times out
-    // closes the connection.
+    // The end-of-input event must not overtake the first decrypted bytes, which the SslHandler may
+    // deliver in a task that it queues after the handshake. Two nested execute() calls make the
+    // event fire after that task. If the handshake fails or times out, the connection is closed
+    // anyway.
     Executor loop = ctx.executor();
     Runnable fire = () -> ctx.fireUserEventTriggered(InputShutdownEvent.CLOSED);
     tls.handshakeFuture().addListener(done -> loop.execute(() -> loop.execute(fire)));

@@ -105,7 +105,9 @@ public final class AppendOnlyFile implements AutoCloseable {
     return position;
   }
 
-  /** Returns the channel, for positional reads and sendfile only. */
+  /**
+   * Returns the underlying FileChannel. Callers may use it only for positional reads and sendfile.
+   */
   public FileChannel channel() {
     return channel;
   }

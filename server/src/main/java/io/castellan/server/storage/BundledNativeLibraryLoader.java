@@ -77,8 +77,9 @@ public final class BundledNativeLibraryLoader {
 
   private static void loadSnappy(Path directory) {
     if (EmbeddedServerFlag.isEnabled()) {
-      // The application's own copy of snappy-java would read the property too. Let the library use
-      // its default directory, and have it delete the extracted file.
+      // Do not set the system property for the extraction directory, because the embedding
+      // application's own snappy-java would read it too. Let snappy-java use its default directory
+      // and then delete the extracted file.
       Snappy.maxCompressedLength(0);
       Snappy.cleanUp();
     } else {

@@ -30,7 +30,9 @@ public final class CheckpointFile {
   private final Path path;
   private final Path temporary;
 
-  /** Creates a checkpoint for this file, which need not exist. */
+  /**
+   * Creates a reader and writer for the checkpoint file at this path. The file need not exist yet.
+   */
   public CheckpointFile(Path path) {
     this.path = path;
     this.temporary = path.resolveSibling(path.getFileName() + TEMPORARY_SUFFIX);
@@ -64,7 +66,7 @@ public final class CheckpointFile {
     DurableFileOps.rename(temporary, path);
   }
 
-  /** Returns the text, or null if the file does not exist. */
+  /** Returns the contents of the checkpoint file, or null if the file does not exist. */
   public @Nullable String read() {
     return read(path);
   }

@@ -36,7 +36,7 @@ public final class PositionalFileReader implements AutoCloseable {
     return path;
   }
 
-  /** Returns the channel, for sendfile. */
+  /** Returns the underlying FileChannel, so that callers can send the file with sendfile. */
   public FileChannel channel() {
     return channel;
   }

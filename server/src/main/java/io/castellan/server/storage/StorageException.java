@@ -28,7 +28,10 @@ public class StorageException extends RuntimeException {
     this.full = full;
   }
 
-  /** Creates an exception for a failure other than resource exhaustion. */
+  /**
+   * Creates an exception for a storage failure that was not caused by running out of disk space or
+   * file descriptors.
+   */
   protected StorageException(String message, @Nullable Path path, @Nullable Throwable cause) {
     this(message, path, cause, false);
   }
@@ -47,9 +50,9 @@ public class StorageException extends RuntimeException {
   }
 
   /**
-   * Creates an exception for a failure that leaves the on-disk state unknown. Such a failure must
-   * not be retried, so {@link #isFull} returns false even if the disk is full. It returns true only
-   * if the file could not be opened because file descriptors ran out.
+   * Creates an exception for a failure that leaves the on-disk state unknown, so that the operation
+   * must not be retried. {@link #isFull} is therefore false even if the disk is full. It is true
+   * only if the process ran out of file descriptors while opening the file.
    *
    * @param action the attempted operation, such as {@code fsync}
    */

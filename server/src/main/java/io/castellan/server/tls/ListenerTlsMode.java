@@ -12,16 +12,16 @@ public final class ListenerTlsMode {
   private final @Nullable Runnable onPlain;
 
   /**
-   * Creates the port's TLS setup.
+   * Creates the TLS handling for a listening port.
    *
-   * @param allowPlaintext whether plaintext connections are also accepted
+   * @param allowPlaintext whether the port also accepts plaintext connections
    */
   public ListenerTlsMode(TlsContext tls, boolean allowPlaintext) {
     this(tls, allowPlaintext ? () -> {} : null);
   }
 
   /**
-   * Creates the port's TLS setup with a callback for plaintext connections.
+   * Creates the TLS handling for a port that may also accept plaintext connections.
    *
    * @param onPlain called on the event loop for each plaintext connection; null to accept only TLS
    */

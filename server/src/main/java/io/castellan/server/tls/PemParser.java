@@ -32,7 +32,7 @@ final class PemParser {
 
   private PemParser() {}
 
-  /** Returns all certificates in order. */
+  /** Parses all certificates in the PEM text, in the order in which they appear. */
   static List<X509Certificate> certificates(String text)
       throws IOException, GeneralSecurityException {
     CertificateFactory factory = CertificateFactory.getInstance("X.509");

@@ -114,7 +114,10 @@ public final class TlsContext {
     return current();
   }
 
-  /** Returns the protocols, cipher suites and host name check for outgoing connections. */
+  /**
+   * Returns the TLS parameters for outgoing connections: protocols, cipher suites and hostname
+   * verification.
+   */
   public SSLParameters clientParameters() {
     return configured(current().getDefaultSSLParameters(), settings.names().ofServers());
   }

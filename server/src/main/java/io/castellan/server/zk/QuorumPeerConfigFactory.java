@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
 /** Builds the config of a quorum peer from zoo.cfg. */
 final class QuorumPeerConfigFactory {
   /**
-   * Lower bound for the learner packet limit. A learner's PING response lists every active session,
-   * and there may be more than a million.
+   * The lowest allowed size limit for packets from a learner. A learner's PING response lists every
+   * active session, and there may be more than a million sessions.
    */
   private static final int MIN_LEARNER_PACKET_BYTES = 16 << 20;
 

@@ -84,7 +84,10 @@ final class ZkClientPortListener implements AutoCloseable {
     }
   }
 
-  /** Accepts clients from a shared port and from this process, and binds no TCP port. */
+  /**
+   * Creates a listener that binds no TCP port itself. It accepts clients through a port that is
+   * shared with other protocols, and from within this process.
+   */
   static ZkClientPortListener acceptFrom(MultiplexedZooKeeperPort port, int maxFrameBytes)
       throws IOException {
     ZkClientPortListener listener = new ZkClientPortListener(maxFrameBytes);
@@ -115,7 +118,8 @@ final class ZkClientPortListener implements AutoCloseable {
         if (tls != null) {
           tls.prepare(channel, connection);
         }
-        // A shared port has already added its own TLS handler, if it uses TLS.
+        // The connection may use TLS even without a TLS config here, because a port shared with
+        // other protocols adds its own SslHandler.
         gate.install(tls != null || channel.pipeline().get(SslHandler.class) != null);
         channel
             .pipeline()

@@ -29,8 +29,8 @@ public record ZkLeaderReplicationStatus(
   public record Learner(long serverId, long lastZxid, long silentMs) {}
 
   /**
-   * Returns the replication status, or empty if the server is neither an active leader nor
-   * standalone. Must run on the server's lane.
+   * Returns how far the leader's learners have replicated, or empty if the server is neither an
+   * active leader nor standalone. Must run on the ensemble lane.
    */
   static Optional<ZkLeaderReplicationStatus> of(ZkWritePipeline ensemble) {
     long committed = ensemble.tree().lastZxid();

@@ -25,7 +25,7 @@ final class ZkOutstandingRequestLimiter {
   private record PausedConnection(ResponseQueue queue, EventLoop loop) {}
 
   /**
-   * Creates the limiter.
+   * Creates the server-wide limiter for outstanding requests.
    *
    * @param maxCount the value of {@code zookeeper.globalOutstandingLimit}
    */

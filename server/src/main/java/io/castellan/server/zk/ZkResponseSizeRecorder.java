@@ -20,7 +20,10 @@ final class ZkResponseSizeRecorder {
     this.metrics = metrics;
   }
 
-  /** Records a frame that was written to the buffer. The size includes the length prefix. */
+  /**
+   * Records the size of a response or watch event that was written to the output buffer. The size
+   * includes the length prefix.
+   */
   void add(boolean event, int bytes) {
     if (event) {
       eventBytes += bytes;
@@ -33,8 +36,8 @@ final class ZkResponseSizeRecorder {
   }
 
   /**
-   * Adds the accumulated sizes to the server's metrics and resets them. Called when the buffer is
-   * sent.
+   * Adds the accumulated sizes of responses and watch events to the server's metrics, and then
+   * resets them. Called when the buffer that holds these frames is sent.
    */
   void publish() {
     metrics.onSent(responseBytes, eventBytes);

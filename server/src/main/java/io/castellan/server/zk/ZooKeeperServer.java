@@ -100,12 +100,15 @@ public final class ZooKeeperServer implements AutoCloseable {
   private final BiConsumer<Lane, Throwable> onFailure;
   private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
 
-  /** The client listener and JMX. Closed first, so that no request reaches a closed component. */
+  /**
+   * Holds the client port listener and the JMX registration. They are closed before all other
+   * components, so that no request reaches a closed component.
+   */
   private final ReverseOrderResourceCloser endpoints = new ReverseOrderResourceCloser();
 
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
 
-  /** The lanes that use the data directories. */
+  /** The lanes that read or write files in ZooKeeper's data directories. */
   private final List<Lane> storageLanes = new ArrayList<>();
 
   private @Nullable ZkClientPortListener listener;
@@ -175,10 +178,11 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Starts a server that may take all of its connections from a shared port.
+   * Starts a ZooKeeper server, optionally on a single port that carries client, quorum and election
+   * connections.
    *
-   * @param sharedPort if not null, the server binds no client, quorum or election port, and has no
-   *     {@link #address}
+   * @param sharedPort that port, or null; if it is given, the server binds no port of its own and
+   *     has no {@link #address}
    */
   public static ZooKeeperServer start(
       ZooCfg config,
@@ -200,8 +204,8 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Runs the startup phases in order. Each {@link ReverseOrderResourceCloser} later closes its
-   * components in reverse order.
+   * Opens the server's components in startup order. At shutdown, each {@link
+   * ReverseOrderResourceCloser} closes the components registered with it in reverse order.
    */
   private void startComponents() throws IOException {
     openAudit();
@@ -270,8 +274,8 @@ public final class ZooKeeperServer implements AutoCloseable {
       directories.recover(tree, committedLog::add);
     }
 
-    // At shutdown, after the lanes have stopped, write a snapshot if data files have gone missing.
-    // After a lane has failed, the tree cannot be trusted.
+    // At shutdown, once the lanes have stopped, write a snapshot if data files have gone missing.
+    // Skip the snapshot if a lane has failed, because the data tree may then be inconsistent.
     resources.addUnlessInUse(
         () -> {
           if (storageLanes.stream().noneMatch(Lane::hasFailed)) {
@@ -368,7 +372,10 @@ public final class ZooKeeperServer implements AutoCloseable {
     return clients;
   }
 
-  /** Creates the peer, which binds no port until {@link #joinEnsemble}. */
+  /**
+   * Creates the quorum peer. It does not bind the quorum and election ports until {@link
+   * #joinEnsemble} is called.
+   */
   private QuorumPeer createQuorumPeer(
       ZooEnsemble ensembleConfig, Storage storage, Lanes lanes, Pipeline pipeline)
       throws IOException {
@@ -410,7 +417,10 @@ public final class ZooKeeperServer implements AutoCloseable {
             electionTransport));
   }
 
-  /** Queues the periodic tasks, which begin when the lanes start. */
+  /**
+   * Schedules the periodic maintenance tasks, such as session expiry. They begin to run when the
+   * lanes start.
+   */
   private void scheduleMaintenance(ZkDataDirectories directories, Lanes lanes, Pipeline pipeline) {
     ZkWritePipeline ensemble = pipeline.ensemble();
     Lane lane = lanes.ensemble();

@@ -26,7 +26,7 @@ class LaneTest {
   }
 
   @Test
-  void runsQueuedTasksInOrderAndThenCallsOnDrainedHookOnce() {
+  void runsQueuedTasksInOrderBeforeCallingQueueEmptyCallback() {
     Lane lane = lane(8);
     List<String> ran = new ArrayList<>();
     lane.onDrained(() -> ran.add("force"));
@@ -164,7 +164,7 @@ class LaneTest {
   }
 
   @Test
-  void executeInlineQueuesTaskBehindPendingTaskThatRequiresLaneThread() throws Exception {
+  void executeInlineDoesNotOvertakeTaskQueuedForLaneThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -229,7 +229,7 @@ class LaneTest {
   }
 
   @Test
-  void exposesExecutorPassedToExecuteInlineOnlyToThatCallsTask() throws Exception {
+  void inlineTaskCanAccessExecutorSuppliedByItsCaller() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     awaitIdle(lane);
@@ -265,7 +265,7 @@ class LaneTest {
   }
 
   @Test
-  void taskSubmittedWhileLaneWaitsForMoreWorkJoinsCurrentBatch() throws Exception {
+  void taskSubmittedWhileLaneLingersRunsInSameBatchOfTasks() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (failedLane, cause) -> {});
     AtomicInteger drained = new AtomicInteger();
     lane.onDrained(drained::incrementAndGet);
@@ -290,7 +290,7 @@ class LaneTest {
   }
 
   @Test
-  void timerScheduledByInlineTaskFiresOnLaneThread() throws Exception {
+  void timerFiresOnLaneThreadEvenIfScheduledFromCallingThread() throws Exception {
     Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
     lane.start();
     CompletableFuture<String> far = new CompletableFuture<>();

@@ -11,7 +11,7 @@ class SharedQueueExecutorTest {
   private static final int LANES = 3;
 
   @Test
-  void blockedTasksDoNotDelayOthersWhileOneLaneIsFree() throws Exception {
+  void idleThreadRunsQueuedTasksWhileAllOtherThreadsAreBlocked() throws Exception {
     CountDownLatch disk = new CountDownLatch(1);
     try (LaneGroup lanes = lanes()) {
       SharedQueueExecutor queue = new SharedQueueExecutor(lanes);

@@ -81,7 +81,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void valuesRecordedAfterResetAreRecent() {
+  void percentilesIncludeValuesRecordedAfterReset() {
     SummaryMetric summary = registry.summary("latency", SummaryMetric.Detail.ADVANCED);
     summary.add(5);
     advanceWindows(SlidingWindowHistogram.STEPS);
@@ -91,7 +91,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void lazyDeclarationsRunOnceAtTheFirstRead() {
+  void lazyMetricIsRegisteredWhenRegistryIsFirstRead() {
     int[] runs = {0};
     registry.declareLazily(metrics -> metrics.gauge("late" + ++runs[0], () -> 1));
     assertEquals(0, runs[0]);

@@ -26,8 +26,8 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Client activity after which a broker has at least one time series of nearly every metric. It
- * keeps a client connected until it is closed.
+ * A test workload that makes a broker report nearly all of its metrics. It keeps a client connected
+ * until the workload is closed.
  */
 public final class MetricsTestWorkload implements AutoCloseable {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
@@ -79,7 +79,8 @@ public final class MetricsTestWorkload implements AutoCloseable {
                     List.of(new ClientQuotaAlteration.Op("connection_creation_rate", 1e6)))))
         .all()
         .get();
-    // Quotas take effect asynchronously, and a broker describes only those that it has applied.
+    // Quotas take effect asynchronously. Wait until DescribeClientQuotas returns both, which shows
+    // that the broker has applied them.
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
     while (admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get().size() < 2) {
       assertTrue(System.nanoTime() < deadline, "the quotas were not applied");

@@ -79,7 +79,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void pausesReadingWhenLargeResponsesQueueBehindUnfinishedRequest() {
+  void pausesReadingWhenLargeResponsesWaitForEarlierRequestToFinish() {
     TestConnection connection = new TestConnection(100);
     connection.receive(1);
     connection.onRequest = slot -> slot.send(Unpooled.wrappedBuffer(new byte[MIB / 2]));
@@ -127,7 +127,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void pausedConnectionClosesOnClientHalfCloseIfNoResponseIsPending() {
+  void closesHalfClosedConnectionEvenWhileReadingIsPaused() {
     TestConnection connection = new TestConnection(1);
     connection.responses.pause(true);
     connection.endInput();
@@ -220,7 +220,7 @@ class InboundBackpressureHandlerTest {
   }
 
   @Test
-  void slowLargeRequestDelaysNextLargeRequestButNotSmallRequests() {
+  void largeRequestsAreBrieflyDelayedAfterSlowRequest() {
     TestConnection connection = new TestConnection(10);
     List<Integer> chunkBytes = new ArrayList<>();
     connection
@@ -295,7 +295,10 @@ class InboundBackpressureHandlerTest {
     return connection;
   }
 
-  /** A test connection with a server pipeline in which each request is a single number. */
+  /**
+   * A connection with the server's backpressure pipeline, on which each test request consists of
+   * just one integer.
+   */
   private final class TestConnection extends ChannelInboundHandlerAdapter {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
     final InboundBackpressureHandler backpressure;

@@ -56,7 +56,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void deferredFlushRunsAfterAlreadyQueuedEventLoopTasks() {
+  void flushCanBeDelayedUntilQueuedEventLoopTasksHaveRun() {
     List<Object> sentBefore = new ArrayList<>();
     responses.next().send("receipt");
     Runnable otherResponse = () -> sentBefore.addAll(channel.outboundMessages());
@@ -162,7 +162,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void stopsHoldingMessagesForUnwritableChannelWhenQueueLimitIsExceeded() {
+  void writesToUnwritableChannelOnceTooManyMessagesAreQueued() {
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     for (int i = 0; i <= ResponseQueue.MAX_HELD; i++) {
       responses.push(i);
@@ -196,7 +196,7 @@ class ResponseQueueTest {
   }
 
   @Test
-  void readsFromThrottledConnectionOnlyWhileNoRequestIsOutstanding() {
+  void throttledConnectionIsLimitedToOneOutstandingRequest() {
     responses.setThrottled(true);
     assertTrue(channel.config().isAutoRead());
     OneShotResponseHandle only = responses.next();

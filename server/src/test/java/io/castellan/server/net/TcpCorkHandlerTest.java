@@ -33,7 +33,7 @@ class TcpCorkHandlerTest {
   }
 
   @Test
-  void corksOnlyWhileFlushingFileRegion(@TempDir Path directory) throws Exception {
+  void enablesTcpCorkOnlyWhileSendingFileData(@TempDir Path directory) throws Exception {
     assumeTrue(Epoll.isAvailable());
     Path file = Files.writeString(directory.resolve("records"), "records");
     try (NettyTransport transport = NettyTransport.open("cork", 1);

@@ -41,7 +41,7 @@ class YieldingEventLoopExecutorTest {
   }
 
   @Test
-  void losesNoTaskSubmittedWhileBatchFinishes() throws Exception {
+  void runsTaskSubmittedJustAsPreviousTaskFinishes() throws Exception {
     try (NettyTransport transport = NettyTransport.open("paced", 1)) {
       YieldingEventLoopExecutor executor =
           new YieldingEventLoopExecutor(transport.eventLoops().next());

@@ -104,7 +104,7 @@ class ClientToolLaunchersTest {
   }
 
   @Test
-  void kafkaToolsHonorKafkasVariables() throws Exception {
+  void kafkaToolsHonorStandardKafkaEnvironmentVariables() throws Exception {
     List<String> command =
         javaArguments(
             Map.of(
@@ -132,7 +132,7 @@ class ClientToolLaunchersTest {
   }
 
   @Test
-  void zkCliHonorsZooKeepersVariablesAndConfigDirectory() throws Exception {
+  void zkCliHonorsZooKeeperEnvironmentVariablesAndConfigDirectory() throws Exception {
     Path conf = Files.createDirectories(dir.resolve("my conf"));
     Files.writeString(conf.resolve("java.env"), "JVMFLAGS=\"-Db=2 $JVMFLAGS\"\n");
     Files.writeString(conf.resolve("logback.xml"), "");
@@ -152,7 +152,7 @@ class ClientToolLaunchersTest {
   }
 
   @Test
-  void runClassStartsCastellanForKafkasBrokerClass() throws Exception {
+  void kafkaRunClassStartsCastellanWhenAskedToRunKafkaBroker() throws Exception {
     assertEquals(
         List.of("-daemon", "server.properties"),
         javaArguments(
@@ -188,7 +188,7 @@ class ClientToolLaunchersTest {
   }
 
   @Test
-  void everyToolInToolsTxtHasLauncherLockFileDefaultReleaseAndDocumentation() throws IOException {
+  void everyListedClientToolHasScriptAndDocumentation() throws IOException {
     Path bin = ShellScriptRunner.projectBin();
     String manual = Files.readString(bin.resolveSibling("docs/tools.md"));
     Set<String> withoutDefault = new TreeSet<>();

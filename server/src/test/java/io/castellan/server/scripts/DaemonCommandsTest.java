@@ -39,7 +39,7 @@ class DaemonCommandsTest {
   }
 
   @Test
-  void statusAndStopWithoutOptionsFindTheOnlyDaemonWhicheverScriptStartedIt() throws Exception {
+  void statusAndStopCommandsFindDaemonStartedByAnyStartScript() throws Exception {
     for (String[] start :
         List.of(
             new String[] {"castellan", "start", "--zoo-cfg", first},
@@ -78,7 +78,7 @@ class DaemonCommandsTest {
   }
 
   @Test
-  void stopWithoutOptionsPrefersTheDefaultDaemonAndStopAllStopsBrokersFirst() throws Exception {
+  void stopAllCommandStopsBrokersBeforeZooKeeper() throws Exception {
     long zooKeeper = release.startDaemon("zookeeper-server-start.sh", "-daemon", first);
     long broker = release.startDaemon("kafka-server-start.sh", "-daemon", second);
     long standard = release.startDaemon("castellan", "start");
@@ -97,7 +97,7 @@ class DaemonCommandsTest {
   }
 
   @Test
-  void startWhileDaemonIsRunningSucceedsOnlyWithTheSameOptions() throws Exception {
+  void startCommandFailsIfDaemonAlreadyRunsWithDifferentOptions() throws Exception {
     long pid = release.startDaemon("castellan", "start", "--server-properties", first);
 
     ScriptResult same = release.succeed("castellan", "start", "--server-properties", first);

@@ -86,7 +86,7 @@ class InstalledShellScriptsTest {
    * clients.
    */
   @Test
-  void zkScriptsDoNotFallBackToSampleConfig() throws Exception {
+  void zkScriptsFailWhenZooCfgIsMissing() throws Exception {
     for (List<String> args :
         List.of(
             List.of("zkServer.sh", "start"),
@@ -224,8 +224,9 @@ class InstalledShellScriptsTest {
   }
 
   @Test
-  void malformedHeapSizeReachesJvmWithoutShellEvaluation() throws Exception {
-    // In shell arithmetic, the first is a syntax error and the second would equal 4096.
+  void malformedXmxOptionIsPassedToJvmUnchanged() throws Exception {
+    // If the script evaluated these heap sizes as shell arithmetic, 1.5g would be a syntax error
+    // and 2+2g would become 4096 MiB.
     for (String heap : List.of("-Xmx1.5g", "-Xmx2+2g")) {
       assertEquals(List.of(heap), memoryFlags(Map.of("CASTELLAN_OPTS", heap), "castellan", "run"));
     }

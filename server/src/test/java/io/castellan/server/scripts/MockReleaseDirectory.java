@@ -50,7 +50,7 @@ final class MockReleaseDirectory implements AutoCloseable {
 
   private final Path scratch;
 
-  /** Creates the installation and a home directory for its user in a new directory. */
+  /** Creates a mock Castellan installation and a user home directory under {@code dir}. */
   MockReleaseDirectory(Path dir) throws IOException {
     scratch = Files.createDirectories(dir).toRealPath();
     home = scratch.resolve("my castellan");

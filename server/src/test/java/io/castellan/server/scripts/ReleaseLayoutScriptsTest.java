@@ -65,7 +65,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void stateDirectoryFallsBackToTmpWithoutHomeButRejectsSymlink() throws Exception {
+  void storesRuntimeFilesUnderTmpWhenHomeIsUnset() throws Exception {
     release.makeReadOnly();
     release.environment.put("HOME", "");
 
@@ -138,7 +138,7 @@ class ReleaseLayoutScriptsTest {
   }
 
   @Test
-  void runCommandAppliesHeapAgentAndJmxVariablesButCheckCommandOmitsThem() throws Exception {
+  void heapAndJmxOptionsApplyToServerButNotToCheckCommand() throws Exception {
     release.environment.put("ZOO_HEAP_SIZE", "300");
     release.environment.put("KAFKA_OPTS", "-Da=* -javaagent:exporter.jar");
     release.environment.put("KAFKA_JMX_PORT", "tcp://10.0.0.1:9999");

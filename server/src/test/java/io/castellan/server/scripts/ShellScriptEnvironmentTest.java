@@ -81,7 +81,7 @@ class ShellScriptEnvironmentTest {
   }
 
   @Test
-  void pathsWithSpacesStayOneArgument() throws Exception {
+  void pathContainingSpacesIsPassedToJavaAsOneArgument() throws Exception {
     Path logs = dir.resolve("my logs");
     Map<String, String> environment = Map.of("LOG_DIR", logs.toString());
     for (String[] args :
@@ -151,7 +151,7 @@ class ShellScriptEnvironmentTest {
 
   @Test
   @EnabledOnOs(OS.LINUX)
-  void replacesCLocaleWithUtf8() throws Exception {
+  void scriptStartsJvmWithUtf8LocaleWhenLocaleIsC() throws Exception {
     succeed(Map.of("LC_ALL", "C"), "zkServer.sh", "start-foreground", zooCfg.toString());
 
     assertEquals("C.UTF-8", Files.readString(java.resolve("locale")));

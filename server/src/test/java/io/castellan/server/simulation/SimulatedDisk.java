@@ -35,7 +35,10 @@ public final class SimulatedDisk<E> {
     files.put(name, content);
   }
 
-  /** Replaces a file durably. */
+  /**
+   * Replaces the content of a simulated file and fsyncs it, so that the new content survives a
+   * crash.
+   */
   public void writeAndFsync(String name, String content) {
     files.put(name, content);
     syncedFiles.put(name, content);

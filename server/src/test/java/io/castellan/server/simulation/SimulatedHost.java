@@ -19,7 +19,7 @@ public final class SimulatedHost {
   /** The actions that became due while this simulated host was paused, in order. */
   private final Deque<Runnable> deferredActions = new ArrayDeque<>();
 
-  /** The process that a host runs. */
+  /** The program that runs on a simulated host. It is notified when the host starts or crashes. */
   public interface Program {
     /** Called when the process starts, to recover its state from disk. */
     void onStart();
@@ -28,7 +28,7 @@ public final class SimulatedHost {
     void onCrash();
   }
 
-  /** Creates a host that is down. */
+  /** Creates a simulated host whose process has not been started. */
   public SimulatedHost(DiscreteEventSimulation simulation, int id, Program program) {
     this.simulation = simulation;
     this.id = id;
@@ -44,12 +44,12 @@ public final class SimulatedHost {
     return up;
   }
 
-  /** Returns the host's clock, including its skew. */
+  /** Returns the current time on this simulated host's clock, which includes its clock skew. */
   public long nowMs() {
     return simulation.nowMs() + skewMs;
   }
 
-  /** Sets the offset of the host's clock from the virtual time. */
+  /** Sets the clock skew: how far this host's clock is ahead of the simulation's virtual time. */
   public void setClockSkew(long ms) {
     skewMs = ms;
   }

@@ -19,7 +19,10 @@ public final class SimulatedNetwork<M> {
   private final Set<Link> disconnected = new HashSet<>();
   private SimulatedNetworkFaultConfig faults = SimulatedNetworkFaultConfig.NONE;
 
-  /** Receives delivered messages, even if the destination host is down. */
+  /**
+   * A callback for the messages that the simulated network delivers. It is called even if the
+   * destination host is down.
+   */
   @FunctionalInterface
   public interface Receiver<M> {
     /** Handles a delivered message. */

@@ -56,7 +56,7 @@ class AppendOnlyFileTest {
   }
 
   @Test
-  void appendsContinueFromTruncationPointOrFromPositionPassedToOpen() throws Exception {
+  void appendsAtCorrectPositionAfterTruncatingOrReopeningFile() throws Exception {
     Path path = directory.resolve("log");
     Files.writeString(path, "abcdef");
     try (AppendOnlyFile file = AppendOnlyFile.open(path, 6)) {

@@ -27,7 +27,7 @@ class BundledNativeLibraryLoaderTest {
   @TempDir Path root;
 
   @Test
-  void extractsLibraryUnderFirstUsableDirectoryAndCleansUpAfterLoading() throws Exception {
+  void extractsNativeLibraryIntoFirstUsableDirectory() throws Exception {
     Path plainFile = Files.createFile(root.resolve("file"));
     Path denied = Files.createDirectory(root.resolve("denied"));
     Path good = Files.createDirectory(root.resolve("good"));

@@ -12,7 +12,7 @@ final class InMemoryTlsHandshake {
 
   private InMemoryTlsHandshake() {}
 
-  /** Returns whether both engines complete the handshake. */
+  /** Runs a TLS handshake between two SSLEngines and returns whether both complete it. */
   static boolean succeeds(SSLEngine first, SSLEngine second) {
     ByteBuffer toSecond = ByteBuffer.allocate(BYTES);
     ByteBuffer toFirst = ByteBuffer.allocate(BYTES);

@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Creates test key stores with the JDK's keytool. */
 public final class TestKeyStoreGenerator {
-  /** The password of every store. */
+  /** The password of every generated key store. */
   public static final String PASSWORD = "changeit";
 
   static final String ALIAS = "own";

@@ -60,7 +60,10 @@ class MntrMetricsCoverageTest {
           // This metric counts only clients on other hosts, and every client in this test is local.
           "non_mtls_remote_conn_count");
 
-  /** The metrics that stay 0 on the standalone server of this test. */
+  /**
+   * The metrics that only ensemble members update. They stay 0 here, because this test runs a
+   * standalone server.
+   */
   private static final Set<String> ENSEMBLE_ONLY =
       Set.of(
           "commit_count",

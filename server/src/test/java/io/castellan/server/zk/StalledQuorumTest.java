@@ -26,8 +26,7 @@ class StalledQuorumTest {
    * would expire.
    */
   @Test
-  void clientWithoutPendingRequestsIsServedWhileGlobalOutstandingLimitIsExceeded()
-      throws Exception {
+  void idleClientCanStillReadWhenGlobalOutstandingLimitIsExceeded() throws Exception {
     try (TestEnsemble ensemble =
             new TestEnsemble(directory, 2, 0)
                 .with("globalOutstandingLimit", String.valueOf(OUTSTANDING_LIMIT))

@@ -31,8 +31,8 @@ class ZkClientPortListenerTest {
   };
 
   /**
-   * The port may belong to a server that is still shutting down and writing to the transaction log
-   * in this data directory.
+   * If the client port is in use, the previous server may still be shutting down and writing to the
+   * transaction log. The new server must therefore not modify that log.
    */
   @Test
   void startupThatFailsToBindClientPortLeavesTxnLogUnchanged(@TempDir Path directory)

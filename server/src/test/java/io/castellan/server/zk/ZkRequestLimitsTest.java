@@ -114,7 +114,7 @@ class ZkRequestLimitsTest {
   }
 
   @Test
-  void rejectsMultiThatRecreatesQuotaStatsZnodeTooManyTimes() throws Exception {
+  void rejectsMultiThatTriggersTooManyQuotaUsageRecalculations() throws Exception {
     client.multi(List.of(create("/t"), create("/zookeeper/quota/t")));
     client.multi(IntStream.range(0, 2_000).mapToObj(i -> create("/t/" + i)).toList());
     String stats = "/zookeeper/quota/t/zookeeper_stats";

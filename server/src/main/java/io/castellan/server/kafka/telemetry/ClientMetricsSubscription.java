@@ -34,7 +34,10 @@ public record ClientMetricsSubscription(
           "client_source_address",
           "client_source_port");
 
-  /** Thrown for an invalid subscription config, with Apache Kafka's message. */
+  /**
+   * Thrown when a client metrics subscription has an invalid config. The error message is the same
+   * as Apache Kafka's.
+   */
   public static final class InvalidSubscriptionException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -25,8 +25,8 @@ final class ClientTelemetryInstance {
   /** Identifies one time series. Its labels are sorted by key. */
   record Series(String name, Map<String, String> labels) implements Comparable<Series> {
     /**
-     * Orders series, so that hash map lookups stay fast even when a client chooses labels whose
-     * hash codes collide.
+     * Compares time series by name and labels. HashMap uses this order to keep lookups fast even if
+     * a client chooses labels whose hash codes collide.
      */
     @Override
     public int compareTo(Series other) {

@@ -74,10 +74,10 @@ public final class ClientTelemetryManager {
   private volatile SubscriptionSet subscriptionSet = new SubscriptionSet(0, List.of());
 
   /**
-   * Creates the manager.
+   * Creates the client telemetry manager.
    *
-   * @param maxBytes {@code telemetry.max.bytes}, the maximum size of a push before and after
-   *     decompression
+   * @param maxBytes {@code telemetry.max.bytes}, the maximum size of a PushTelemetry payload, both
+   *     before and after decompression
    */
   public ClientTelemetryManager(int maxBytes, Clock clock) {
     this(
@@ -93,10 +93,10 @@ public final class ClientTelemetryManager {
   }
 
   /**
-   * Creates the manager with explicit memory limits.
+   * Creates the client telemetry manager with explicit memory limits.
    *
-   * @param maxStoredBytes the heap for the series of all clients, including labels
-   * @param maxClientBytes the heap for the series of one client
+   * @param maxStoredBytes the maximum heap size of all clients' stored metrics, including labels
+   * @param maxClientBytes the maximum heap size of one client's stored metrics
    */
   ClientTelemetryManager(int maxBytes, long maxStoredBytes, long maxClientBytes, Clock clock) {
     this.maxStoredBytes = maxStoredBytes;
@@ -111,7 +111,7 @@ public final class ClientTelemetryManager {
     return new Uuid(random.getMostSignificantBits(), random.getLeastSignificantBits());
   }
 
-  /** Returns the maximum size of a push. */
+  /** Returns the maximum size in bytes of the metrics in one PushTelemetry request. */
   public int maxBytes() {
     return maxBytes;
   }
@@ -382,7 +382,7 @@ public final class ClientTelemetryManager {
   /** Receives the metric values that clients have pushed. */
   public interface SampleVisitor {
     /**
-     * Accepts one sample.
+     * Called with the latest value of one metric that a client has pushed.
      *
      * @param isCounter true for a counter, false for a gauge
      */

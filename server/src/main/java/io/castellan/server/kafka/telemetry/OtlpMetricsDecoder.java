@@ -12,7 +12,10 @@ import java.util.TreeMap;
  * @see <a href="https://github.com/open-telemetry/opentelemetry-proto">OTLP message definitions</a>
  */
 final class OtlpMetricsDecoder {
-  /** How a data point relates to earlier points of its series. */
+  /**
+   * The kind of an OTLP metric, which determines whether a new data point replaces the previous
+   * value or is added to it.
+   */
   enum Kind {
     /** A gauge, whose data point replaces the previous value. */
     GAUGE,
@@ -25,7 +28,7 @@ final class OtlpMetricsDecoder {
     DELTA_SUM
   }
 
-  /** Receives the decoded data points. */
+  /** A callback that receives each data point decoded from an OTLP metrics payload. */
   interface Sink {
     void accept(String name, Map<String, String> labels, Kind kind, double value);
   }

@@ -63,7 +63,7 @@ final class ProtobufReader {
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
-  /** Returns a reader for an embedded message. */
+  /** Returns a reader for the current field, which must be a nested protobuf message. */
   ProtobufReader readMessage() {
     return new ProtobufReader(readLengthDelimited());
   }

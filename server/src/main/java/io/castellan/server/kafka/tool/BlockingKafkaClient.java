@@ -35,7 +35,7 @@ final class BlockingKafkaClient implements AutoCloseable {
   private final Map<HostPort, BrokerClient> clients = new HashMap<>();
 
   /**
-   * Creates the client.
+   * Creates a blocking Kafka client with the given security config.
    *
    * @throws ConfigException if the security config is invalid; the message names the key
    * @throws IOException if a file cannot be read or a login fails

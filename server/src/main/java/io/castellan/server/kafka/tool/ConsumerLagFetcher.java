@@ -57,7 +57,7 @@ final class ConsumerLagFetcher {
   private Map<Integer, HostPort> known = new TreeMap<>();
 
   /**
-   * Creates the fetcher.
+   * Creates a fetcher for consumer group lag.
    *
    * @param servers the bootstrap servers
    */

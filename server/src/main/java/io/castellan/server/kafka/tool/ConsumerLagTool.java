@@ -66,7 +66,10 @@ public final class ConsumerLagTool {
     return result.errors().isEmpty() ? 0 : EXIT_FAILURE;
   }
 
-  /** Refreshes the table until the thread is interrupted or the process exits. */
+  /**
+   * Reprints the consumer lag table periodically, until the thread is interrupted or the process
+   * exits.
+   */
   private static int watch(
       ConsumerLagFetcher fetcher, ConsumerLagToolOptions options, PrintStream out)
       throws InterruptedException {

@@ -4,8 +4,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Computes the exponentially weighted moving average rates of Apache Kafka's meters from a
- * monotonic counter. Ticked on the MBean lane and read by JMX threads.
+ * Computes exponentially weighted moving averages of a counter's rate, like Apache Kafka's meter
+ * metrics. The lane that manages MBeans updates the averages periodically, and JMX threads read
+ * them.
  */
 final class EwmaMeter {
   /** The interval at which {@link #tick} should be called. */
@@ -32,10 +33,11 @@ final class EwmaMeter {
   private volatile double fifteenMinuteRate;
 
   /**
-   * Creates a meter.
+   * Creates a meter that tracks how fast a counter increases.
    *
-   * @param count supplies the total so far; must be thread-safe
-   * @param initialCount the part of the total that the rates leave out
+   * @param count supplies the counter's current value; must be thread-safe
+   * @param initialCount the counter value from which the meter starts; earlier events do not affect
+   *     the rates
    * @param nowNanos the monotonic time
    */
   EwmaMeter(LongSupplier count, long initialCount, long nowNanos) {
@@ -51,8 +53,8 @@ final class EwmaMeter {
   }
 
   /**
-   * Updates the rates. Does nothing if too little time has passed, as for a meter that was just
-   * created.
+   * Updates the moving average rates. Does nothing if too little time has passed since the meter
+   * was created or last updated.
    */
   void tick(long nowNanos) {
     double seconds = seconds(nowNanos - lastTickNanos);

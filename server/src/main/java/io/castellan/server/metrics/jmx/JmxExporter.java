@@ -20,8 +20,9 @@ public final class JmxExporter implements AutoCloseable {
   private static final long SERVER_POLL_MS = 200;
 
   /**
-   * The interval of the periodic MBean update. It registers MBeans that no event announces, such as
-   * the request metrics of an API version that was just used for the first time.
+   * The interval at which MBeans are registered for new metrics. Some metrics appear without
+   * triggering an update, such as the request metrics of an API version that is used for the first
+   * time.
    */
   private static final long UPDATE_INTERVAL_MS = 1000;
 
@@ -35,8 +36,8 @@ public final class JmxExporter implements AutoCloseable {
   private static final long REFRESH_MS = 5_000;
 
   /**
-   * The minimum wait between refreshes, as a multiple of the time that the last one took. This
-   * limits the cost on a broker with many groups.
+   * The minimum wait between two metric refreshes, as a multiple of the previous refresh's
+   * duration. This limits the CPU cost on a broker with many groups, where a refresh is slow.
    */
   private static final long REFRESH_BACKOFF_FACTOR = 50;
 
@@ -55,7 +56,10 @@ public final class JmxExporter implements AutoCloseable {
     this.lane = lane;
   }
 
-  /** Starts polling for an MBean server. May be called from any thread. */
+  /**
+   * Starts checking periodically whether the JVM's MBean server has been created. May be called
+   * from any thread.
+   */
   public void start() {
     lane.execute(this::poll);
   }

@@ -22,9 +22,10 @@ public final class MBeanRegistry {
   private boolean loggedNameConflict;
 
   /**
-   * Returns whether an MBean server exists, created by the {@code com.sun.management.jmxremote}
-   * agent, an attached client or a Java agent. The check is very cheap. Always false in {@link
-   * EmbeddedServerFlag}, where the MBean names of several servers would collide.
+   * Returns whether the JVM has an MBean server. The {@code com.sun.management.jmxremote} agent, an
+   * attached client or a Java agent may have created it. The check is very cheap. It always returns
+   * false in embedded mode ({@link EmbeddedServerFlag}), where the MBean names of several servers
+   * would collide.
    */
   public static boolean isJmxActive() {
     return !EmbeddedServerFlag.isEnabled() && !MBeanServerFactory.findMBeanServer(null).isEmpty();

@@ -23,7 +23,7 @@ final class MetricAttributes {
   private final Function<LongSupplier, EwmaMeter> newMeter;
 
   /**
-   * Creates an empty set of attributes.
+   * Creates an empty set of MBean attributes.
    *
    * @param newMeter creates a meter that tracks the rates of the given counter
    */
@@ -31,7 +31,9 @@ final class MetricAttributes {
     this.newMeter = newMeter;
   }
 
-  /** Adds the attributes of a metric, whose current value {@code value} supplies. */
+  /**
+   * Adds the MBean attributes for one metric. {@code value} supplies the metric's current value.
+   */
   void add(MetricSet.Metric<?> metric, Supplier<Object> value) {
     MetricDescriptor descriptor = metric.descriptor();
     switch (metric.type()) {
@@ -62,14 +64,17 @@ final class MetricAttributes {
     }
   }
 
-  /** Returns the attributes in display order. */
+  /** Returns the MBean attributes by name, in the order in which they were added. */
   Map<String, Supplier<Object>> toMap() {
     // Use a compact map for a single attribute. This saves memory, because a broker has a dozen
     // such MBeans per partition.
     return attributes.size() == 1 ? Map.copyOf(attributes) : attributes;
   }
 
-  /** Adds a total such as {@code incoming-byte-total}, and its {@code incoming-byte-rate}. */
+  /**
+   * Adds a cumulative MBean attribute, such as {@code incoming-byte-total}, and the matching rate
+   * attribute, such as {@code incoming-byte-rate}.
+   */
   private void addTotalAndRate(String name, LongSupplier count) {
     EwmaMeter meter = newMeter.apply(count);
     attributes.put(name.substring(0, name.lastIndexOf('-')) + "-rate", meter::oneMinuteRate);

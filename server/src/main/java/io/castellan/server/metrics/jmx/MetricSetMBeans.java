@@ -13,7 +13,10 @@ import java.util.regex.Pattern;
 import javax.management.MalformedObjectNameException;
 import javax.management.ObjectName;
 
-/** Keeps the MBeans of one {@link MetricSet} in line with its entities. Owned by one lane. */
+/**
+ * Registers and unregisters the MBeans of one {@link MetricSet} as the measured objects, such as
+ * partitions, come and go. Owned by one lane.
+ */
 final class MetricSetMBeans<E> {
   /** The label values that Apache Kafka does not quote in an MBean name. */
   private static final Pattern UNQUOTED = Pattern.compile("[\\w-%. \t]*");
@@ -55,7 +58,10 @@ final class MetricSetMBeans<E> {
     }
   }
 
-  /** Registers the MBeans of new entities, and unregisters those of entities that are gone. */
+  /**
+   * Registers MBeans for measured objects, such as partitions, that are new. Unregisters the MBeans
+   * of objects that no longer exist.
+   */
   void update(long nowNanos) {
     if (metricsByMBean.isEmpty()) {
       return;
@@ -88,8 +94,9 @@ final class MetricSetMBeans<E> {
     Registration registration = new Registration(entity);
     Function<LongSupplier, EwmaMeter> newMeter =
         count -> {
-          // For a metric that appeared since the previous update, start the meter at 0. Its rates
-          // then include the events counted so far, such as the first occurrence of an error.
+          // If the metric is new since the previous MBean update, start its meter at 0. The meter's
+          // rates then include the events that were already counted, such as the first occurrence
+          // of an error.
           EwmaMeter meter = new EwmaMeter(count, updatedBefore ? 0 : count.getAsLong(), nowNanos);
           registration.meters.add(meter);
           return meter;

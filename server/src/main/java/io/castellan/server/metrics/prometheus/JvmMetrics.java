@@ -233,7 +233,10 @@ final class JvmMetrics {
     }
   }
 
-  /** Parses a line such as {@code VmRSS: 1234 kB}. */
+  /**
+   * Parses a line of {@code /proc/self/status}, such as {@code VmRSS: 1234 kB}, and returns the
+   * size in bytes.
+   */
   private static double bytes(String line) {
     List<String> words = List.of(line.trim().split("\\s+"));
     return Double.parseDouble(words.get(1)) * BYTES_PER_KIB;

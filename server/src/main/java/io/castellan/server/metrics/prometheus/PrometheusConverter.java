@@ -11,7 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class PrometheusConverter {
   private static final double MICROS_PER_MILLI = 1000;
 
-  /** The quantiles of Apache ZooKeeper's Prometheus provider. */
+  /**
+   * The quantiles that Apache ZooKeeper's Prometheus provider exports for a basic summary metric.
+   */
   private static final List<String> BASIC_QUANTILES = List.of("0.5");
 
   private static final List<String> ADVANCED_QUANTILES = List.of("0.5", "0.9", "0.99");
@@ -21,8 +23,8 @@ final class PrometheusConverter {
       List.of("0.50", "0.75", "0.95", "0.98", "0.99", "0.999");
 
   /**
-   * The one histogram whose median is exported as quantile {@code 0.5} as well as {@code 0.50},
-   * because existing Prometheus queries use that spelling.
+   * The name of the request time histogram. Its median is exported under both quantile labels
+   * {@code 0.5} and {@code 0.50}, because existing Prometheus queries use {@code 0.5}.
    */
   private static final String REQUEST_TIME = "kafka_network_requestmetrics_totaltimems";
 
@@ -32,7 +34,10 @@ final class PrometheusConverter {
     this.out = out;
   }
 
-  /** Adds every metric that has a Prometheus name. */
+  /**
+   * Adds the snapshot's metrics to the Prometheus output, skipping those that are exported only
+   * over JMX.
+   */
   void add(MetricsSnapshot snapshot) {
     for (MetricsSnapshot.Family family : snapshot.families()) {
       add(PrometheusNames.of(family.descriptor(), family.type()), family);
@@ -67,7 +72,10 @@ final class PrometheusConverter {
     }
   }
 
-  /** Adds a gauge of quantiles and a separate counter, which is what jmx_exporter produces. */
+  /**
+   * Exports a Kafka histogram the way jmx_exporter does: as a gauge with one sample per quantile,
+   * and a separate {@code _count} counter.
+   */
   private void addHistograms(String name, String help, MetricsSnapshot.Family family) {
     PrometheusFamilies.Family quantiles = out.gauge(name, help);
     PrometheusFamilies.Family counts = out.counter(name + "_count", "Number of values in " + name);

@@ -41,8 +41,8 @@ public final class PrometheusExposition {
   }
 
   /**
-   * Formats one server's metrics for that server's own Prometheus endpoint. Metrics are not
-   * repeated under their alias names.
+   * Formats one server's metrics in the Prometheus text format. Each metric appears only under its
+   * primary name, and not also under its alias.
    */
   public static String format(MetricsSnapshot snapshot, boolean includeJvmMetrics) {
     PrometheusFamilies families = new PrometheusFamilies();

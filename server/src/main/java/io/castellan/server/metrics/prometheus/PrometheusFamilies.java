@@ -12,18 +12,24 @@ import java.util.Map;
  * and every number has a decimal point.
  */
 final class PrometheusFamilies {
-  /** From this value on, {@link Double#toString} uses an exponent. */
+  /**
+   * The smallest value that {@link Double#toString} formats in scientific notation, apart from
+   * values close to zero.
+   */
   private static final double MIN_WITH_EXPONENT = 1e7;
 
   private final Map<String, Family> families = new LinkedHashMap<>();
 
-  /** The samples that share a {@code TYPE} line. */
+  /** A Prometheus metric family: all samples that are listed under one {@code # TYPE} line. */
   record Family(String name, String help, String type, List<PrometheusSample> samples) {
     void add(MetricLabels labels, double value) {
       add("", labels, value);
     }
 
-    /** Adds a sample whose name has a suffix, such as {@code _count}. */
+    /**
+     * Adds a Prometheus sample whose name is the metric family's name followed by a suffix, such as
+     * {@code _count}.
+     */
     void add(String suffix, MetricLabels labels, double value) {
       samples.add(new PrometheusSample(suffix.isEmpty() ? name : name + suffix, labels, value));
     }
@@ -81,7 +87,8 @@ final class PrometheusFamilies {
     if (Double.isInfinite(value)) {
       text.append(value > 0 ? "+Inf" : "-Inf");
     } else if (value == Math.rint(value) && Math.abs(value) < MIN_WITH_EXPONENT) {
-      // Most values are small integers, which are much cheaper to format as such.
+      // Most values are small integers, and formatting them as a long is much cheaper than
+      // formatting them as a double.
       text.append((long) value).append(".0");
     } else {
       text.append(value);

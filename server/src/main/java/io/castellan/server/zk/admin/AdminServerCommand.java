@@ -22,7 +22,7 @@ record AdminServerCommand(
     boolean large,
     boolean requiresServing,
     Action action) {
-  /** Computes the response of a command. */
+  /** The implementation of an AdminServer command, which computes its response. */
   @FunctionalInterface
   interface Action {
     /**
@@ -38,17 +38,22 @@ record AdminServerCommand(
     return new AdminServerCommand(names, "GET", false, false, true, action);
   }
 
-  /** Creates a command that also runs on a server without a quorum. */
+  /** Creates an AdminServer command that is available even while the server has no quorum. */
   static AdminServerCommand alwaysAvailable(List<String> names, Action action) {
     return new AdminServerCommand(names, "GET", false, false, false, action);
   }
 
-  /** Creates a command whose response grows with the number of clients and watches. */
+  /**
+   * Creates an AdminServer command whose response can be large, because it grows with the number of
+   * clients and watches.
+   */
   static AdminServerCommand large(List<String> names, Action action) {
     return new AdminServerCommand(names, "GET", false, true, true, action);
   }
 
-  /** Creates a command that requires all permissions on the root znode. */
+  /**
+   * Creates an AdminServer command whose caller must have all ACL permissions on the root znode.
+   */
   static AdminServerCommand privileged(List<String> names, String method, Action action) {
     return new AdminServerCommand(names, method, true, false, true, action);
   }

@@ -14,7 +14,10 @@ public record EnsembleConfigSummary(
     String clientHost, int initLimit, int syncLimit, ServerLine self) {
   private static final int ELECTION_ALG = 3;
 
-  /** Returns the last part of the {@code conf} output. A read-only server omits the membership. */
+  /**
+   * Returns the ensemble settings that end the output of the {@code conf} command. A server in
+   * read-only mode omits the list of members.
+   */
   String text(Membership membership, boolean readOnly) {
     ServerLine current = membership.find(self.id());
     ServerLine line = current == null ? self : current;

@@ -22,9 +22,10 @@ public final class FourLetterCommands {
   private final TextRelease release;
 
   /**
-   * Creates the commands.
+   * Creates the handler for four-letter words.
    *
-   * @param whitelist the allowed commands, and the ZooKeeper release whose output format is used
+   * @param whitelist specifies the allowed commands, and also the ZooKeeper release whose output
+   *     format is used
    */
   public FourLetterCommands(ZkAdminCommandContext context, FourLetterWhitelist whitelist) {
     this.context = context;
@@ -143,8 +144,8 @@ public final class FourLetterCommands {
   }
 
   /**
-   * Reads state on the ensemble lane and formats it in the background, or outputs the not-serving
-   * message.
+   * Reads server state on the ensemble lane and formats it on the background executor. If the
+   * server is not accepting clients, outputs "not currently serving requests" instead.
    */
   private <T> void whileServing(
       Consumer<String> output, Supplier<T> onLane, Function<T, String> inBackground) {

@@ -12,7 +12,7 @@ final class IntervalRateLimiter {
   private final AtomicLong lastNanos = new AtomicLong(NEVER);
 
   /**
-   * Creates the limiter.
+   * Creates a rate limiter that allows one operation per interval.
    *
    * @param nanoTime a monotonic clock
    */

@@ -14,7 +14,9 @@ import io.castellan.server.metrics.SummaryMetricSnapshot;
 final class MntrMetricsFlattener {
   /** A callback that receives each name-value pair that {@code mntr} reports, in output order. */
   interface Sink {
-    /** Accepts one metric, whose value is a long or a double. */
+    /**
+     * Called with the name and value of one {@code mntr} metric. The value is a long or a double.
+     */
     void accept(String name, Number value);
   }
 

@@ -37,7 +37,10 @@ public record ZkAdminCommandContext(
 
   private static final Logger log = LoggerFactory.getLogger(ZkAdminCommandContext.class);
 
-  /** Creates the context for a server that is starting now, and registers its gauges. */
+  /**
+   * Creates the admin command context for a server that is starting now, and registers the server's
+   * gauges.
+   */
   public static ZkAdminCommandContext of(
       Executor background,
       ZkServerConnectionRegistry clients,
@@ -101,8 +104,9 @@ public record ZkAdminCommandContext(
   }
 
   /**
-   * Returns whether admin commands are served: with a quorum, even on a leader that accepts no
-   * clients ({@code leaderServes=no}), and in read-only mode. Call on the ensemble lane.
+   * Returns whether the server currently responds to admin commands. It does so while it has a
+   * quorum or is in read-only mode. This includes a leader that accepts no clients ({@code
+   * leaderServes=no}). Call on the ensemble lane.
    */
   boolean isServing() {
     return ensemble.isServing() || ensemble.isAcceptingClients();

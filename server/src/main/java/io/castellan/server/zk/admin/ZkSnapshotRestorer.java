@@ -59,7 +59,7 @@ public final class ZkSnapshotRestorer {
   }
 
   /**
-   * Creates the restorer.
+   * Creates the handler that restores uploaded snapshots.
    *
    * @param newTree creates an empty data tree with this server's configuration
    */
@@ -85,7 +85,8 @@ public final class ZkSnapshotRestorer {
         .execute(
             () -> {
               if (!context.ensemble().isStandalone()) {
-                // Replacing one member's state would make it diverge from the rest of the ensemble.
+                // Reject the restore in an ensemble, because replacing one member's data would make
+                // that member diverge from the others.
                 onComplete.accept(
                     RestoreResult.failed(
                         "Restore is supported only on a standalone server, but this server is a"
@@ -240,8 +241,9 @@ public final class ZkSnapshotRestorer {
           RestoreResult.failed("The snapshot is corrupt or truncated: " + e.getMessage()));
       return;
     }
-    // Install the tree from a timer because timers run only on the lane's own thread. An ordinary
-    // task may run inline on an event loop, which must not block on the snapshot write.
+    // Install the restored data tree from a timer, because timers always run on the lane's own
+    // thread. An ordinary task could run on an event loop thread, which must not block while the
+    // snapshot is written.
     context
         .lane()
         .execute(

@@ -35,8 +35,8 @@ public record DigestAuthScheme(String algorithm, String superDigest) implements 
   public static final DigestAuthScheme DEFAULT = new DigestAuthScheme("SHA1", "");
 
   /**
-   * Returns the id for {@code user:password}. A wrong password does not fail; it only produces a
-   * different id.
+   * Returns the digest id for the credentials {@code user:password}. A wrong password does not make
+   * authentication fail; it only produces a different id.
    */
   @Override
   public @Nullable List<Id> authenticate(byte @Nullable [] credentials, String ip) {

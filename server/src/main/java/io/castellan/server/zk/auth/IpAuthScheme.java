@@ -59,7 +59,7 @@ public record IpAuthScheme() implements ZkAuthScheme {
     return NetUtil.createByteArrayFromIpAddressString(slash < 0 ? id : id.substring(0, slash));
   }
 
-  /** Returns the prefix length of an id in bits, or -1 if the id is invalid. */
+  /** Returns the CIDR prefix length in bits of an {@code ip} ACL id, or -1 if the id is invalid. */
   private static int prefixLength(String id) {
     byte[] address = address(id);
     if (address == null) {

@@ -47,7 +47,10 @@ public final class ZnodeAclDecisionCache {
     this.aclChecker = aclChecker;
   }
 
-  /** Returns the result of {@link ZkAclChecker#allows}, cached for long ACLs. */
+  /**
+   * Returns whether the ACL grants the permission, as {@link ZkAclChecker#allows} does. The result
+   * is cached if the ACL has many entries.
+   */
   public boolean allows(List<Acl> acl, Permission permission, List<Id> identities) {
     if ((long) acl.size() * Math.max(1, identities.size()) <= MAX_UNCACHED_PAIRS) {
       return aclChecker.allows(acl, permission, identities);

@@ -177,7 +177,7 @@ public final class ZkRequestProcessingMetrics {
     readBytes.add(path, path.length() + dataBytes + STAT_BYTES);
   }
 
-  /** Adds a znode write to its namespace's byte count. */
+  /** Adds the size of a znode write to the bytes-written metric of the znode's top-level path. */
   public void onNodeWritten(String path, int dataBytes) {
     writtenBytes.add(path, path.length() + dataBytes);
   }

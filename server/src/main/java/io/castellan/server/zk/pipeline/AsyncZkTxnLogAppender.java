@@ -60,11 +60,11 @@ final class AsyncZkTxnLogAppender {
   }
 
   /**
-   * Runs a task on the txnlog lane after everything appended so far is fsynced. Called on the
+   * Runs a task on the txnlog lane once all transactions appended so far are fsynced. Called on the
    * ensemble lane.
    *
-   * @param diskTask the task, which returns a follow-up to run on the ensemble lane
-   * @param next runs after the follow-up
+   * @param diskTask the task; the Runnable that it returns is then run on the ensemble lane
+   * @param next runs on the ensemble lane after that Runnable
    */
   void runAfterFsync(Supplier<Runnable> diskTask, Runnable next) {
     handOff();
@@ -88,7 +88,10 @@ final class AsyncZkTxnLogAppender {
     return TimeUnit.NANOSECONDS.toMillis(appender.blockedTime().take(ensemble.clock().nanoTime()));
   }
 
-  /** Starts a new log file with the next transaction. Called on the ensemble lane. */
+  /**
+   * Rolls the transaction log, so that the next transaction is written to a new file. Called on the
+   * ensemble lane.
+   */
   void roll() {
     txnlog.execute(appender::roll);
   }

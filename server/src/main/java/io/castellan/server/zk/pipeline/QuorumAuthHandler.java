@@ -33,7 +33,7 @@ final class QuorumAuthHandler extends ByteToMessageDecoder {
   private @Nullable SaslServerExchange exchange;
 
   /**
-   * Creates the handler.
+   * Creates the server-side quorum SASL handler for one connection.
    *
    * @param required whether to reject unauthenticated peers
    */

@@ -23,7 +23,7 @@ public final class TxnLogAppender {
   private boolean snapshotDue;
 
   /**
-   * Creates the appender.
+   * Creates the transaction log appender.
    *
    * @param lane the txnlog lane, not yet started
    */
@@ -44,7 +44,7 @@ public final class TxnLogAppender {
     return lane;
   }
 
-  /** Returns the latency of recent fsyncs, which the ensemble lane may read. */
+  /** Returns the tracker of recent fsync latencies. The ensemble lane may read it too. */
   FsyncLatencyTracker fsyncLatency() {
     return fsyncLatency;
   }
@@ -58,10 +58,10 @@ public final class TxnLogAppender {
   }
 
   /**
-   * Appends a batch without fsyncing it.
+   * Appends a batch of transactions to the log without an fsync.
    *
    * @param batch at least one transaction
-   * @param handOffNanos when the ensemble lane handed the batch off
+   * @param handOffNanos the time at which the ensemble lane submitted the batch
    */
   void append(List<LoggedTxn> batch, long handOffNanos) {
     if (unsyncedCount == 0) {
@@ -138,7 +138,7 @@ public final class TxnLogAppender {
     return due;
   }
 
-  /** Starts a new log file with the next transaction. */
+  /** Rolls the transaction log, so that the next transaction is written to a new file. */
   void roll() {
     log.roll();
   }

@@ -46,8 +46,8 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Returns whether a transaction that this server has prepared, and the proposals for it, are
-   * being delayed to form a larger batch.
+   * Returns whether the leader is delaying the proposal of this transaction in order to form a
+   * larger batch.
    */
   boolean isHeldForBatching(long zxid) {
     return batchPolicy.isHeld(zxid);
@@ -77,8 +77,8 @@ final class ZabMessageAndTxnFlusher {
   }
 
   /**
-   * Called when the delay for batching proposals ends. This method need not send the proposals,
-   * because the lane checks whether they are due after it has run this task.
+   * Called when the delay for batching proposals ends. It only needs to wake the lane, which sends
+   * any proposals that are due each time it has run its tasks.
    */
   private void onTimer() {
     timerScheduled = false;

@@ -72,7 +72,7 @@ public final class ZkSnapshotScheduler {
         });
   }
 
-  /** Receives the result of a requested snapshot. */
+  /** A callback that is notified when a requested snapshot has been written or has failed. */
   @FunctionalInterface
   public interface Listener {
     /**
@@ -84,7 +84,7 @@ public final class ZkSnapshotScheduler {
   }
 
   /**
-   * Writes a snapshot after any that are in progress.
+   * Writes a snapshot as soon as any snapshots in progress have finished.
    *
    * @param persister writes the file
    * @param listener notified on the snapshot lane

@@ -17,7 +17,7 @@ public final class ZkSnapshotThresholdPolicy {
   private long bytes;
 
   /**
-   * Creates the policy.
+   * Creates the policy that decides when to take a snapshot.
    *
    * @param snapCount the maximum number of transactions between snapshots
    * @param snapSizeLimitBytes the maximum log bytes between snapshots; 0 or less for no limit

@@ -17,7 +17,7 @@ public interface ZkTxnLogWriter extends AutoCloseable {
   /** Makes everything appended so far durable. */
   void fsync();
 
-  /** Starts a new file with the next transaction. */
+  /** Rolls the transaction log, so that the next transaction is written to a new file. */
   void roll();
 
   @Override

@@ -62,7 +62,7 @@ public final class ZkWritePipeline {
   private boolean readOnly;
 
   /**
-   * Creates the pipeline.
+   * Creates the write pipeline.
    *
    * @param lane the ensemble lane, not yet started
    */
@@ -95,7 +95,10 @@ public final class ZkWritePipeline {
     this.clients = clients;
   }
 
-  /** Starts session expiry and gives every session its full timeout. Runs on the ensemble lane. */
+  /**
+   * Starts checking for expired sessions, and restarts the expiry timeout of every session. Runs on
+   * the ensemble lane.
+   */
   public void start() {
     long nowMs = lane.clock().monotonicMs();
     tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
@@ -291,11 +294,11 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Runs a task on the txnlog lane after everything logged so far is fsynced. Called on the
+   * Runs a task on the txnlog lane once all transactions logged so far are fsynced. Called on the
    * ensemble lane.
    *
-   * @param diskTask the task, which returns a follow-up to run on the ensemble lane
-   * @param next runs after the follow-up
+   * @param diskTask the task; the Runnable that it returns is then run on the ensemble lane
+   * @param next runs on the ensemble lane after that Runnable
    */
   public void onLogLane(Supplier<Runnable> diskTask, Runnable next) {
     // First send any proposals that were delayed for batching. This also ensures that, when a
@@ -305,14 +308,14 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Returns whether a transaction that this server has prepared, and the proposal for it, are being
-   * delayed to form a larger batch.
+   * Returns whether the leader is delaying the proposal of this transaction in order to form a
+   * larger batch.
    */
   public boolean isHeldForBatching(long zxid) {
     return flusher.isHeldForBatching(zxid);
   }
 
-  /** Starts a new log file with the next transaction. */
+  /** Rolls the transaction log, so that the next transaction is written to a new file. */
   public void rollLog() {
     logAppender.roll();
   }
@@ -341,7 +344,7 @@ public final class ZkWritePipeline {
   }
 
   /**
-   * Starts serving and gives every session its full timeout.
+   * Starts serving requests and restarts the expiry timeout of every session.
    *
    * @param acceptClients whether to accept client connections
    */

@@ -47,7 +47,10 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
      */
     void onElectionAbandoned();
 
-    /** Called once a newer config has been adopted, after which the election must restart. */
+    /**
+     * Called after this server has adopted a newer ensemble config. The leader election must then
+     * restart.
+     */
     void onConfigAdopted();
   }
 
@@ -102,9 +105,9 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   }
 
   /**
-   * Returns whether a server was in the LOOKING state at or after {@code sinceMs}. A real voter is
-   * always LOOKING before it connects to a leader. A peer that was not may be using the voter's
-   * server ID falsely.
+   * Returns whether the given server was in the LOOKING state at or after {@code sinceMs}. A real
+   * voter is always LOOKING before it connects to a leader. A peer that connects without having
+   * been LOOKING may be impersonating that voter.
    */
   boolean wasLookingSince(long serverId, long sinceMs) {
     return election.wasLookingSince(serverId, sinceMs);
@@ -126,7 +129,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     election.onEpochEstablished(epoch);
   }
 
-  /** Updates the election after a config change. */
+  /** Passes the new quorum configuration to the leader election after a reconfig. */
   void onReconfigured() {
     election.onReconfigured(config.quorumConfig().quorumVerifier(), quorumConfig.configText());
   }

@@ -105,7 +105,10 @@ final class LearnerDiffTxnStream implements ChunkedInput<ByteBuf> {
     return next;
   }
 
-  /** Reads the next chunk. Runs on the reader lane. */
+  /**
+   * Reads the next chunk of transactions from the log. Runs on the lane that reads the log for
+   * syncing learners.
+   */
   private void read() {
     ByteBuf chunk = PooledByteBufAllocator.DEFAULT.buffer(CHUNK_BYTES);
     try {
@@ -192,7 +195,10 @@ final class LearnerDiffTxnStream implements ChunkedInput<ByteBuf> {
     }
   }
 
-  /** Called when the transfer is complete or the connection has closed. */
+  /**
+   * Releases the unsent data and closes the log reader. Called when all transactions have been sent
+   * or the connection has closed.
+   */
   @Override
   public void close() {
     closed = true;

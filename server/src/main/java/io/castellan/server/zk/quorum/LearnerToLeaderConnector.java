@@ -30,7 +30,10 @@ final class LearnerToLeaderConnector {
   /** Makes a single connection attempt; see {@link QuorumPortTransport#connect}. */
   @FunctionalInterface
   interface Dialer {
-    /** Connects and passes the connection, or null on failure, to the callback. */
+    /**
+     * Opens a connection to the leader and passes it to the callback. The callback receives null if
+     * connecting fails.
+     */
     void connect(
         InetSocketAddress leader, int timeoutMs, Consumer<@Nullable ZabConnection> connected);
   }
@@ -76,14 +79,17 @@ final class LearnerToLeaderConnector {
     this.totalTimeoutMs = totalTimeoutMs;
   }
 
-  /** Starts connecting and abandons any earlier attempt. */
+  /** Starts connecting to the leader, and abandons any earlier connection attempt. */
   void connect(
       List<InetSocketAddress> addresses, Consumer<ZabConnection> connected, Runnable failed) {
     long deadlineMs = lane.clock().monotonicMs() + totalTimeoutMs;
     connect(new Attempt(++generation, addresses, 0, deadlineMs, connected, failed));
   }
 
-  /** Returns the address of the last successful attempt, or null if there was none. */
+  /**
+   * Returns the leader address to which the last successful connection was made, or null if there
+   * was none.
+   */
   @Nullable InetSocketAddress connectedAddress() {
     return connectedAddress;
   }

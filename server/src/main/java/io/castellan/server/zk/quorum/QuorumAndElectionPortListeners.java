@@ -36,7 +36,7 @@ final class QuorumAndElectionPortListeners {
   }
 
   /**
-   * Creates the listeners.
+   * Creates the listeners for the election, quorum and observer master ports.
    *
    * @param observerPort {@code observerMasterPort}, or 0 if only the leader accepts observers
    * @param onAllInterfaces whether to bind the wildcard address
@@ -53,7 +53,7 @@ final class QuorumAndElectionPortListeners {
   }
 
   /**
-   * Binds all ports.
+   * Binds the election port, the quorum port and, if configured, the observer master port.
    *
    * @param retries see {@link ElectionConnectionManager#open}
    * @throws IOException if a port cannot be bound
@@ -66,7 +66,10 @@ final class QuorumAndElectionPortListeners {
     quorum.listenForObserversAt(observerMasterAddresses(localServer));
   }
 
-  /** Accepts all connections from a shared port, and binds none of its own. */
+  /**
+   * Accepts election and quorum connections through a port that is shared with other protocols,
+   * instead of binding dedicated ports.
+   */
   void acceptFrom(MultiplexedZooKeeperPort shared) {
     election.acceptFrom(shared);
     quorum.acceptFrom(shared);

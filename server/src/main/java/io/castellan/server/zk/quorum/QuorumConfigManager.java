@@ -72,10 +72,11 @@ final class QuorumConfigManager {
   }
 
   /**
-   * Returns the addresses to sync from, in order. An observer tries the followers first if {@code
-   * observerMasterPort} is set; the leader comes last.
+   * Returns the addresses that this learner tries, in order, when it connects to sync. If {@code
+   * observerMasterPort} is set, an observer tries the followers before the leader.
    *
-   * @param rotation rotates the list of followers
+   * @param rotation how far to rotate the list of followers, which determines the follower that is
+   *     tried first
    */
   List<InetSocketAddress> learnerMasterAddresses(
       long leader, int observerMasterPort, int rotation) {

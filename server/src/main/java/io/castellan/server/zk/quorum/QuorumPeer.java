@@ -104,7 +104,10 @@ public final class QuorumPeer
     listeners.open(localServer, retries);
   }
 
-  /** Takes election and quorum connections from a shared port, in place of {@link #open}. */
+  /**
+   * Accepts election and quorum connections through a port that is shared with other protocols.
+   * Call this instead of {@link #open}, which binds dedicated ports.
+   */
   public void acceptFrom(MultiplexedZooKeeperPort port) {
     listeners.acceptFrom(port);
   }

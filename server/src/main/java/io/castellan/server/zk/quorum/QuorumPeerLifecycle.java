@@ -238,8 +238,9 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   /**
    * Disconnects from a leader whose epoch is lower than this server's currentEpoch.
    *
-   * @throws StorageException if this has happened for so long that the local data must belong to
-   *     another ensemble; the server must stop, or that data would win the next election
+   * @throws StorageException if the leader's epoch has stayed lower for a long time, which shows
+   *     that this server's data comes from another ensemble. The server must then stop, or it would
+   *     win the next election with that data.
    */
   void leaveOnStaleLeaderEpoch(long epoch) {
     if (foreignEpochDetector.onStaleLeaderEpoch(nowMs())) {
@@ -268,7 +269,10 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
             new ZabAction.LeaveRole("digest mismatch with the leader")));
   }
 
-  /** Ends the current role and starts an election. */
+  /**
+   * Stops acting as leader, follower or observer, closes the client connections and starts a leader
+   * election.
+   */
   void leave(String reason) {
     leave(reason, this::lookForLeader);
   }

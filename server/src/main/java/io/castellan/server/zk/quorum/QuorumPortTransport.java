@@ -41,7 +41,7 @@ final class QuorumPortTransport implements AutoCloseable {
   private final RebindableQuorumListener observerPort;
 
   /**
-   * Creates the transport.
+   * Creates the transport for connections between a leader and its learners.
    *
    * @param maxBytes the size limit for packets from a leader
    * @param maxLearnerBytes the size limit for packets from a learner
@@ -82,7 +82,10 @@ final class QuorumPortTransport implements AutoCloseable {
     port.rebind(addresses);
   }
 
-  /** Accepts learners from a shared port, in place of a quorum port. */
+  /**
+   * Accepts learner connections through a port that is shared with other protocols, instead of
+   * binding a quorum port.
+   */
   void acceptFrom(MultiplexedZooKeeperPort shared) {
     port.acceptFrom(shared, MultiplexedZooKeeperPort.Protocol.QUORUM);
   }

@@ -26,10 +26,11 @@ public final class RoleFactory {
   private final Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory;
 
   /**
-   * Creates the factory.
+   * Creates the factory for leader, follower and observer roles.
    *
    * @param committedLog the last transactions replayed during recovery
-   * @param preparerFactory creates the transaction preparer of a leader role
+   * @param preparerFactory creates the component with which a leader turns write requests into
+   *     transactions
    */
   public RoleFactory(
       ZkWritePipeline pipeline,

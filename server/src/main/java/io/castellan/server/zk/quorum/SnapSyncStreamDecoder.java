@@ -180,7 +180,8 @@ final class SnapSyncStreamDecoder {
   }
 
   /**
-   * Returns the end of the length-prefixed value at a position, or -1 if it has not fully arrived.
+   * Returns the buffer index just past the length-prefixed value that starts at {@code position},
+   * or -1 if the value has not been fully received.
    */
   private int endOfValue(ByteBuf in, int position) {
     if (in.writerIndex() < position + Integer.BYTES) {

@@ -81,8 +81,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   private long queuedBytes;
 
   /**
-   * Whether full-size packets, such as forwarded client requests, are allowed. Set by the ensemble
-   * lane.
+   * Whether the learner has finished syncing and may therefore send large packets, such as
+   * forwarded client requests. Set by the ensemble lane.
    */
   private volatile boolean upToDate;
 
@@ -109,7 +109,10 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   private List<ZabMessage> receivedBatch = new ArrayList<>();
 
-  /** Buffers and chunked inputs waiting for the next flush. Owned by the ensemble lane. */
+  /**
+   * The outgoing data that waits for the next flush: packet buffers, and streams such as a
+   * snapshot. Owned by the ensemble lane.
+   */
   private List<Object> outgoing = new ArrayList<>();
 
   /**
@@ -128,7 +131,10 @@ final class ZabConnection extends ByteToMessageDecoder {
   private long requests;
   private long lastZxid;
 
-  /** The direction and port of a connection. */
+  /**
+   * The kind of a Zab connection: outgoing to a leader, or incoming on the quorum port or the
+   * observer master port.
+   */
   enum Kind {
     /** A connection that this server, as a learner, opened to its leader. */
     TO_LEADER,
@@ -138,7 +144,10 @@ final class ZabConnection extends ByteToMessageDecoder {
     FROM_OBSERVER
   }
 
-  /** Receives the connection's events on its event loop. */
+  /**
+   * A listener for the messages and the closing of a Zab connection. It is called on the
+   * connection's event loop.
+   */
   interface Listener {
     /** Called with the messages decoded from one read. */
     void onMessages(ZabConnection connection, List<ZabMessage> messages);
@@ -322,7 +331,10 @@ final class ZabConnection extends ByteToMessageDecoder {
     }
   }
 
-  /** Returns the statistics; the queue sizes are approximate. Called on the ensemble lane. */
+  /**
+   * Returns the packet statistics of this learner connection. The send queue sizes are approximate.
+   * Called on the ensemble lane.
+   */
   LearnerConnectionStats stats() {
     ChannelOutboundBuffer outboundBuffer = channel.unsafe().outboundBuffer();
     return new LearnerConnectionStats(
@@ -336,7 +348,8 @@ final class ZabConnection extends ByteToMessageDecoder {
   }
 
   /**
-   * Resets the statistics to the values that Apache ZooKeeper uses. Called on the ensemble lane.
+   * Resets this connection's packet and request counts to 0 and its last zxid to -1, as Apache
+   * ZooKeeper does. Called on the ensemble lane.
    */
   void resetStats() {
     received = 0;
@@ -392,7 +405,10 @@ final class ZabConnection extends ByteToMessageDecoder {
     add(END_OF_SYNC);
   }
 
-  /** Passes the queued data to the event loop. Called on the ensemble lane. */
+  /**
+   * Hands the queued outgoing packets to the event loop, which writes them to the socket. Called on
+   * the ensemble lane.
+   */
   void flush() {
     if (outgoing.isEmpty()) {
       return;

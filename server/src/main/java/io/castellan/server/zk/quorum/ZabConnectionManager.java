@@ -51,7 +51,10 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   private AcceptMode acceptMode = AcceptMode.HOLDING;
   private boolean acceptsObservers;
 
-  /** Proposal packets held for batching, in order. */
+  /**
+   * The PROPOSAL packets that the leader is delaying in order to send them as one batch, oldest
+   * first.
+   */
   private final List<HeldPacket> heldPackets = new ArrayList<>();
 
   private record HeldPacket(ByteBuf packet, List<ZabConnection> receivers) {}
@@ -228,9 +231,9 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   /**
-   * Sends the queued packets.
+   * Sends the queued Zab packets on all connections.
    *
-   * @param all whether to include packets held for batching
+   * @param all whether to also send the proposals that are being delayed to form a larger batch
    */
   void flush(boolean all) {
     if (all) {

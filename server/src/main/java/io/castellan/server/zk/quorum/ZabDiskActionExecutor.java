@@ -30,7 +30,7 @@ public final class ZabDiskActionExecutor {
   private boolean needsFullSync;
 
   /**
-   * Creates the executor and reads the epoch files.
+   * Creates the executor for Zab's disk actions and reads the acceptedEpoch and currentEpoch files.
    *
    * @param snapshotLane writes snapshots
    * @param store the data directories, not yet in use by any other thread
@@ -45,7 +45,9 @@ public final class ZabDiskActionExecutor {
     this.currentEpoch = epochs.current();
   }
 
-  /** Returns a source for syncing learners from the transaction log. */
+  /**
+   * Returns a reader of the transaction log that the leader uses to send DIFF syncs to learners.
+   */
   TxnLogDiffSyncSource syncSource(double logSizeFactor) {
     return store.syncSource(logSizeFactor);
   }
@@ -63,7 +65,10 @@ public final class ZabDiskActionExecutor {
     return store.epochs().foreignDataError(epoch);
   }
 
-  /** Returns the epochs and zxids with which this server starts as leader, follower or observer. */
+  /**
+   * Returns this server's acceptedEpoch, currentEpoch and range of stored zxids, which a new
+   * leader, follower or observer role starts from.
+   */
   PeerEpochsAndZxidRange diskState(long serverId) {
     return new PeerEpochsAndZxidRange(
         serverId,
@@ -75,7 +80,7 @@ public final class ZabDiskActionExecutor {
   }
 
   /**
-   * Starts an action that needs the disk.
+   * Starts a Zab action that needs disk I/O, such as an fsync or a write of an epoch file.
    *
    * @param next runs on the ensemble lane when the action completes
    * @return whether the action has already completed

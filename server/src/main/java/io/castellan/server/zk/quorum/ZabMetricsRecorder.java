@@ -36,7 +36,7 @@ final class ZabMetricsRecorder {
   }
 
   /**
-   * Records a sent message.
+   * Updates the quorum metrics for a Zab message that was sent.
    *
    * @param bytes the packet size, or 0 if no recipient was connected
    */

@@ -52,7 +52,10 @@ final class RequestThrottler {
     inFlight++;
   }
 
-  /** Frees the slot of a dispatched request that has completed or been abandoned. */
+  /**
+   * Decrements the count of in-flight requests after a request has completed or been abandoned, and
+   * dispatches any queued requests that now fit.
+   */
   void onFinished(long nowNanos) {
     if (config.maxUnderWay() > 0) {
       inFlight--;

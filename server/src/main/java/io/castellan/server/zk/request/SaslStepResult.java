@@ -19,12 +19,18 @@ public record SaslStepResult(
     return new SaslStepResult(token, KeeperError.OK, authenticatedIds);
   }
 
-  /** Returns a failure, after which the connection is closed. */
+  /**
+   * Returns the result of a failed SASL step. The server closes the connection after it has sent
+   * the error.
+   */
   public static SaslStepResult failed(KeeperError error) {
     return new SaslStepResult(null, error, List.of());
   }
 
-  /** Returns whether the connection is closed after the response. */
+  /**
+   * Returns whether the SASL step failed, in which case the server closes the connection after
+   * responding.
+   */
   public boolean isFailure() {
     return error != KeeperError.OK;
   }

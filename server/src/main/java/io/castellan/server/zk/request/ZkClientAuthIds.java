@@ -39,7 +39,7 @@ final class ZkClientAuthIds {
     this.ids = List.of(new Id(IpAuthScheme.NAME, ip));
   }
 
-  /** Returns the current ids as an immutable list. */
+  /** Returns the connection's current auth ids as an immutable list. */
   List<Id> all() {
     return ids;
   }
@@ -80,7 +80,10 @@ final class ZkClientAuthIds {
         || bytes > config.limits().maxIdentityBytes();
   }
 
-  /** Adds ids from TLS or SASL, ignoring duplicates. */
+  /**
+   * Adds the auth ids that TLS or SASL authentication established for the connection, ignoring
+   * duplicates.
+   */
   void add(List<Id> newIds) {
     ids = with(newIds);
   }

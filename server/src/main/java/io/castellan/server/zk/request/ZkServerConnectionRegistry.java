@@ -44,7 +44,7 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionClose
   private boolean clockIsStale = true;
 
   /**
-   * Creates an empty registry.
+   * Creates a registry with no client connections.
    *
    * @param sessionIds generates the ids of new sessions
    */
@@ -221,7 +221,7 @@ public final class ZkServerConnectionRegistry implements ZkClientConnectionClose
     List.copyOf(all).forEach(ZkServerConnectionState::abort);
   }
 
-  /** Returns the client that holds the session, or null. */
+  /** Returns the client connection to which the session is attached, or null if there is none. */
   public @Nullable ZkServerConnectionState findBySession(long sessionId) {
     return bySession.get(sessionId);
   }

@@ -155,7 +155,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   }
 
   /**
-   * Attaches the session and dispatches the requests that were queued in the meantime.
+   * Called when the connection's session is ready. Attaches the session, and dispatches the
+   * requests that the client sent while waiting for it.
    *
    * @param attach attaches the session to this connection
    */
@@ -293,8 +294,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   }
 
   /**
-   * Executes a read. It fails with SESSIONEXPIRED only if the session was already closing when the
-   * read arrived.
+   * Executes a read request. If the session was already closing when the request arrived, it fails
+   * with SESSIONEXPIRED instead.
    */
   private void read(ZkClientRequest request, boolean sessionClosing) {
     reply(

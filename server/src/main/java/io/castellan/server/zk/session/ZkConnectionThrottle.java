@@ -17,11 +17,11 @@ public final class ZkConnectionThrottle {
    * connection throttle's token bucket.
    */
   public enum ConnectType {
-    /** Creates a global session. */
+    /** A connect request that creates a global session. */
     NEW_GLOBAL_SESSION,
-    /** Creates a local session. */
+    /** A connect request that creates a local session. */
     NEW_LOCAL_SESSION,
-    /** Resumes an existing session. */
+    /** A connect request that resumes an existing session. */
     RECONNECT
   }
 

@@ -21,8 +21,8 @@ public final class ZkSessionPassword {
   /** Returns the password of a session. */
   public static byte[] of(long sessionId) {
     byte[] password = new byte[BYTES];
-    // The algorithm of java.util.Random, inlined because these exact bytes are part of the
-    // protocol.
+    // This is java.util.Random's algorithm. It is inlined because every server of an ensemble must
+    // derive exactly the same password bytes.
     long state = ((sessionId ^ SECRET) ^ MULTIPLIER) & STATE_MASK;
     for (int at = 0; at < BYTES; ) {
       state = (state * MULTIPLIER + ADDEND) & STATE_MASK;

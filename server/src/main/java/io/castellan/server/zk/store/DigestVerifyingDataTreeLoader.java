@@ -20,7 +20,9 @@ import org.slf4j.LoggerFactory;
 final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
   private static final Logger log = LoggerFactory.getLogger(DigestVerifyingDataTreeLoader.class);
 
-  /** The number of digest mismatches that are logged individually. */
+  /**
+   * The maximum number of data tree digest mismatches that get their own log line during recovery.
+   */
   private static final int MAX_LOGGED_MISMATCHES = 10;
 
   private final ZnodeTree tree;
@@ -34,9 +36,9 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
   }
 
   /**
-   * Creates the loader.
+   * Creates a loader that rebuilds the given data tree from disk.
    *
-   * @param onReplayed receives each replayed transaction
+   * @param onReplayed receives each transaction that is replayed from the log
    */
   DigestVerifyingDataTreeLoader(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
     this.tree = tree;

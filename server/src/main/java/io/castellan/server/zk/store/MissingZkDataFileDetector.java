@@ -32,8 +32,8 @@ final class MissingZkDataFileDetector {
   private long lostThroughZxid;
 
   /**
-   * Rebuilds the list of needed snapshot and log files by scanning the data directories. No log
-   * file may be open, and none may contain a zxid above {@code lastZxid}.
+   * Scans the data directories to find out which snapshot and log files a restart would need. When
+   * this is called, no log file may be open or contain a zxid above {@code lastZxid}.
    */
   synchronized void rescan(ZkDataDirLayout layout, long lastZxid) {
     lastZxids.clear();

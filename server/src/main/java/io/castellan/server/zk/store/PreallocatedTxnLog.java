@@ -14,12 +14,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The next transaction log file, created and zero-filled in advance on another thread. Overwriting
- * it allocates no blocks, so an fsync is a single device write; block allocation would otherwise
- * stall all writes at regular intervals.
+ * The next transaction log file, which another thread creates and fills with zeros in advance.
+ * Appending to it then allocates no disk blocks, so an fsync needs only one device write. Without
+ * this, block allocation would regularly stall all writes.
  *
- * <p>Until it is used, the file holds no data and has a name that no release treats as a log. One
- * left by a crash is deleted.
+ * <p>Until the file is used, it has a name that no ZooKeeper release treats as a transaction log. A
+ * file left over from a crash is deleted.
  */
 final class PreallocatedTxnLog {
   private static final Logger log = LoggerFactory.getLogger(PreallocatedTxnLog.class);

@@ -23,7 +23,7 @@ public final class QuorumPeerStorage {
   private final UnmountedDataDirDetector volumes;
 
   /**
-   * Creates the store.
+   * Creates the storage of a quorum peer.
    *
    * @param snapshotWriter writes and fsyncs a snapshot
    */
@@ -47,10 +47,10 @@ public final class QuorumPeerStorage {
   }
 
   /**
-   * Returns a source for syncing learners from the transaction log.
+   * Returns a reader of the transaction log for sending DIFF syncs to learners.
    *
-   * @param logSizeFactor the log size up to which a learner is synced from the log, as a fraction
-   *     of the snapshot size
+   * @param logSizeFactor the most log data that a DIFF sync may send, as a fraction of the snapshot
+   *     size
    */
   public TxnLogDiffSyncSource syncSource(double logSizeFactor) {
     return new TxnLogDiffSyncSource(

@@ -35,9 +35,11 @@ final class SlidingFileReadBuffer implements AutoCloseable {
   }
 
   /**
-   * Returns a range of the file, or null if the file ends before the range does.
+   * Returns the bytes in a range of the file, or null if the range extends past the end of the
+   * file.
    *
-   * @param length a length that the caller has validated, because this much may be allocated
+   * @param length the number of bytes; the caller must validate it first, because a buffer of this
+   *     size may be allocated
    * @return a buffer that is valid until the next call and need not be released
    */
   @Nullable ByteBuf slice(long position, int length) {

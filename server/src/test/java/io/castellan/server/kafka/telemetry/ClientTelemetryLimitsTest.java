@@ -69,7 +69,7 @@ class ClientTelemetryLimitsTest {
   }
 
   @Test
-  void labelsCountAgainstMemoryLimit() {
+  void metricLabelsCountTowardsTelemetryMemoryLimit() {
     subscribe(telemetry, "*");
     push(telemetry, new Uuid(1, 1), series(10, "a", "", "b", "", "c", "", "d", ""));
     assertEquals(List.of("m00", "m01"), stored());

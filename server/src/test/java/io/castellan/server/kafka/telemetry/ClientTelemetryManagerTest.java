@@ -115,7 +115,7 @@ class ClientTelemetryManagerTest {
   }
 
   @Test
-  void rejectsPushTelemetrySentTooEarlyOrWithWrongSubscriptionIdOrAfterTerminating() {
+  void rejectsPrematureOrInvalidPushTelemetryRequests() {
     subscribe("", "60000");
     int id = telemetry.getSubscription(CLIENT, JAVA).subscriptionId();
     assertEquals(
@@ -136,7 +136,7 @@ class ClientTelemetryManagerTest {
   }
 
   @Test
-  void corruptPushesYieldErrorCodesWithoutExceptions() {
+  void corruptPushTelemetryPayloadNeverCausesException() {
     subscribe("", "100");
     Random random = new Random(7);
     for (int i = 0; i < 2000; i++) {

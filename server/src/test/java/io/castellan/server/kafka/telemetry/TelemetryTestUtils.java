@@ -22,7 +22,10 @@ import org.apache.kafka.shaded.io.opentelemetry.proto.metrics.v1.Sum;
 public final class TelemetryTestUtils {
   private TelemetryTestUtils() {}
 
-  /** Returns a gauge with one point. The labels alternate between keys and values. */
+  /**
+   * Returns an OTLP gauge metric with a single data point. {@code labels} holds alternating label
+   * names and values.
+   */
   public static Metric gauge(String name, double value, String... labels) {
     return Metric.newBuilder()
         .setName(name)
@@ -30,7 +33,7 @@ public final class TelemetryTestUtils {
         .build();
   }
 
-  /** Returns a cumulative counter with one point. */
+  /** Returns an OTLP cumulative counter metric with a single data point. */
   public static Metric counter(String name, double value, String... labels) {
     return Metric.newBuilder()
         .setName(name)

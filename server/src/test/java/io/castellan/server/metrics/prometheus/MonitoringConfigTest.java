@@ -40,8 +40,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs the files in {@code config/monitoring} on a real Prometheus that scrapes a broker and a
- * three-member ensemble.
+ * Tests the files in {@code config/monitoring} with a real Prometheus server, which scrapes a
+ * broker and a three-member ensemble.
  */
 class MonitoringConfigTest {
   private static final Path CONFIG = Path.of("..", "config", "monitoring");

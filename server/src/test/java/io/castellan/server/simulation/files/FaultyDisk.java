@@ -65,12 +65,15 @@ public final class FaultyDisk {
     return new FaultyDisk(directory);
   }
 
-  /** Returns the directory as a path whose operations go through this disk. */
+  /**
+   * Returns the root directory of this simulated disk. File operations on the returned path are
+   * subject to the injected faults.
+   */
   public Path root() {
     return fileSystem.wrap(directory);
   }
 
-  /** Returns the journal of all changes. */
+  /** Returns the journal that records every change made to this simulated disk. */
   public SimulatedDiskJournal journal() {
     return journal;
   }
@@ -137,7 +140,10 @@ public final class FaultyDisk {
     return fileSystem;
   }
 
-  /** Records an operation before it runs and applies any matching fault. */
+  /**
+   * Called before each file operation on the simulated disk. Records the operation, and makes it
+   * hang or fail if an injected fault matches it.
+   */
   synchronized void onOperation(SimulatedFileOperation.Kind kind, Path real, long bytes)
       throws IOException {
     SimulatedFileOperation operation =

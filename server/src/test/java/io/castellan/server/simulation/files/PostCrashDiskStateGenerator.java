@@ -32,7 +32,10 @@ public final class PostCrashDiskStateGenerator {
   private final List<SimulatedDiskJournalEntry.DirectoryChange> unsynced = new ArrayList<>();
   private int crashPoint;
 
-  /** Creates a replay of the changes recorded so far, positioned at the journal's beginning. */
+  /**
+   * Creates a generator that replays the disk changes recorded in the journal, starting at the
+   * journal's beginning.
+   */
   public PostCrashDiskStateGenerator(SimulatedDiskJournal journal) {
     this.changes = journal.changes();
     advanceTo(journal.beginning());

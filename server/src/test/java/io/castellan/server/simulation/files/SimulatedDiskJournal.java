@@ -58,14 +58,14 @@ public final class SimulatedDiskJournal {
   }
 
   /**
-   * Returns the earliest journal position at which a crash can be simulated. At that position the
-   * directory's initial contents are all fsynced.
+   * Returns the earliest point in the journal of disk changes at which a crash can be simulated. At
+   * that point the directory holds only its initial contents, all of them fsynced.
    */
   public int beginning() {
     return beginning;
   }
 
-  /** Returns a copy of the changes so far. */
+  /** Returns a copy of the disk changes that have been recorded so far. */
   synchronized List<SimulatedDiskJournalEntry> changes() {
     return List.copyOf(changes);
   }

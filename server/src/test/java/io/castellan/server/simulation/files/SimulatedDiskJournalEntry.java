@@ -23,7 +23,7 @@ sealed interface SimulatedDiskJournalEntry {
   /** An fsync that makes a directory's entries durable. */
   record FsyncDirectory(int directory) implements SimulatedDiskJournalEntry {}
 
-  /** An atomic change to directory entries. */
+  /** An atomic file system operation that creates, removes or renames a directory entry. */
   sealed interface DirectoryChange extends SimulatedDiskJournalEntry {
     /** Returns true if the change affects the given directory. */
     boolean touches(int directory);

@@ -74,12 +74,12 @@ final class SimulatedFileContent {
     dirty.clear();
   }
 
-  /** Writes the current content to a real file. */
+  /** Copies the current content of this simulated file, fsynced or not, to a real file. */
   void copyTo(Path target) throws IOException {
     write(target, pages, size);
   }
 
-  /** Writes only the fsynced content to a real file. */
+  /** Copies the fsynced part of this simulated file's content to a real file. */
   void copySyncedTo(Path target) throws IOException {
     write(target, syncedPages, syncedSize);
   }

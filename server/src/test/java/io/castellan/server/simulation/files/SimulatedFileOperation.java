@@ -13,29 +13,29 @@ import java.util.function.Predicate;
 public record SimulatedFileOperation(Kind kind, Path path, long bytes) {
   /** The kinds of file operation. */
   public enum Kind {
-    /** Opening an existing file. */
+    /** The operation that opens an existing file. */
     OPEN,
-    /** Creating a file. */
+    /** The operation that creates a file. */
     CREATE,
-    /** Reading from a file. */
+    /** The operation that reads from a file. */
     READ,
-    /** Writing to a file. */
+    /** The operation that writes to a file. */
     WRITE,
     /** An fsync of a file. */
     FSYNC,
-    /** Truncating a file. */
+    /** The operation that truncates a file. */
     TRUNCATE,
-    /** Renaming a file or directory. */
+    /** The operation that renames a file or directory. */
     RENAME,
-    /** Deleting a file or directory. */
+    /** The operation that deletes a file or directory. */
     DELETE,
-    /** Creating a directory. */
+    /** The operation that creates a directory. */
     CREATE_DIRECTORY,
     /** An fsync of a directory. */
     FSYNC_DIRECTORY,
-    /** Listing a directory. */
+    /** The operation that lists a directory. */
     LIST,
-    /** Reading attributes such as the size or modification time. */
+    /** The operation that reads file attributes, such as the size or modification time. */
     STAT;
 
     /** Returns true for operations that modify the disk or fsync it. */
@@ -53,12 +53,15 @@ public record SimulatedFileOperation(Kind kind, Path path, long bytes) {
     return operation -> operation.kind().isChange();
   }
 
-  /** Matches every operation of a kind. */
+  /** Returns a predicate that matches every file operation of the given kind. */
   public static Predicate<SimulatedFileOperation> of(Kind kind) {
     return operation -> operation.kind() == kind;
   }
 
-  /** Matches every operation of a kind on a path with the given suffix. */
+  /**
+   * Returns a predicate that matches every file operation of the given kind whose path ends with
+   * the suffix.
+   */
   public static Predicate<SimulatedFileOperation> of(Kind kind, String suffix) {
     return operation -> operation.kind() == kind && operation.path().toString().endsWith(suffix);
   }

@@ -9,7 +9,7 @@ class EventLoopBlockedTimeTrackerTest {
   private final EventLoopBlockedTimeTracker tracker = new EventLoopBlockedTimeTracker();
 
   @Test
-  void repeatedSamplesDuringOneLongBlockCountBlockedTimeOnlyOnce() {
+  void countsBlockedTimeOnlyOnceWhenPolledDuringLongStall() {
     tracker.begin(ms(1000));
     assertEquals(ms(2000), tracker.take(ms(3000)));
     assertEquals(ms(2000), tracker.take(ms(5000)));

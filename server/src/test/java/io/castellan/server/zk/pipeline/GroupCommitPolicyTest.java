@@ -15,7 +15,7 @@ class GroupCommitPolicyTest {
   private long nowNanos = Long.MAX_VALUE - 1_000_000;
 
   @Test
-  void singleSynchronousClientNeverWaits() {
+  void fsyncIsNeverDelayedForSingleSynchronousClient() {
     GroupCommitPolicy groupCommitPolicy = new GroupCommitPolicy(ZooFlush.STOCK);
     for (int i = 0; i < 1000; i++) {
       assertEquals(0, groupCommitPolicy.waitNanos(1, nowNanos));

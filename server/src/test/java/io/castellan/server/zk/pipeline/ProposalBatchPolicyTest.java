@@ -66,7 +66,7 @@ class ProposalBatchPolicyTest {
   }
 
   @Test
-  void delaysBatchUntilEachSessionSendsAsManyWritesAsInPreviousBatch() {
+  void leaderDelaysProposalsUntilPipeliningClientsSendTheirNextWrites() {
     plan(ALICE);
     plan(ALICE);
     plan(BOB);

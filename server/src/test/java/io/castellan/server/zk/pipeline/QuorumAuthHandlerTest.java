@@ -108,7 +108,7 @@ class QuorumAuthHandlerTest {
   }
 
   @Test
-  void optionalSaslStillDeliversElectionMessageFromPeerThatDisconnectsImmediately() {
+  void deliversMessageFromDisconnectedPeerWhenSaslIsOptional() {
     EmbeddedChannel optional = newServerChannel(false);
     optional.writeInbound(bytes(HELLO));
     optional.finish();

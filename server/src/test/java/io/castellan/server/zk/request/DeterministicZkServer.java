@@ -74,10 +74,11 @@ final class DeterministicZkServer {
   }
 
   /**
-   * Creates a server backed by data directories.
+   * Creates a server that stores its state in real data directories.
    *
-   * @param tree the tree recovered from those directories
-   * @param snapCount twice the number of transactions between snapshots
+   * @param tree the data tree recovered from those directories
+   * @param snapCount ZooKeeper's snapCount; this server takes a snapshot after half that many
+   *     transactions
    */
   DeterministicZkServer(ManualClock clock, ZkDataDirectories disk, ZnodeTree tree, int snapCount) {
     this(clock, ZooThrottle.NONE, tree, disk.log(), disk::writeSnapshot, snapCount);

@@ -87,7 +87,7 @@ class ZkThrottlingTest {
   }
 
   @Test
-  void requestsOverLimitWaitInOrder() {
+  void throttledRequestsAreProcessedInOrder() {
     DeterministicZkServer server =
         serverWithRequestThrottle(new ZooThrottle.Requests(2, true, true, false, 0));
     var client = openSession(server);

@@ -140,8 +140,8 @@ public final class ListenerSecurityManager implements AutoCloseable {
     try {
       updated = DynamicListenerConfig.of(staticConfig, dynamicConfig);
     } catch (ConfigException e) {
-      // Retry without the listener addresses from the dynamic config. If that fails too, the
-      // addresses were not the cause and startup fails.
+      // The config is invalid, possibly because of the listener addresses in the dynamic config, so
+      // retry without them. If the retry fails too, startup fails.
       updated =
           DynamicListenerConfig.of(
               staticConfig, DynamicListenerConfig.withoutAddresses(dynamicConfig));
@@ -243,7 +243,10 @@ public final class ListenerSecurityManager implements AutoCloseable {
     }
   }
 
-  /** Keeps the entries, because a removed listener accepts connections until its port is closed. */
+  /**
+   * Closes the SASL mechanisms of removed listeners. Their auth configs stay in the map, because a
+   * removed listener still accepts connections until its port is closed.
+   */
   private void closeRemovedListeners() {
     authConfigs.forEach(
         (name, authConfig) -> {

@@ -23,7 +23,10 @@ public final class ScramCredentialLookup {
     setUserConfigSource(user -> source.get().userConfigs().getOrDefault(user, Map.of()));
   }
 
-  /** Sets the function that returns a user's config, for a node that has no cluster image. */
+  /**
+   * Sets the function that looks up a user's config. Used on a node that has no cluster metadata
+   * image to read it from.
+   */
   void setUserConfigSource(Function<String, Map<String, String>> source) {
     userConfigs = source;
   }

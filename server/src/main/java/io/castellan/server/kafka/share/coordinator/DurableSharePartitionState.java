@@ -22,7 +22,7 @@ final class DurableSharePartitionState {
   private int deliveryCompleteCount;
   private int updatesSinceSnapshot;
 
-  /** Restores the state from a snapshot record. */
+  /** Restores the share partition's state from a ShareSnapshot record. */
   DurableSharePartitionState(ShareStateRecord.Snapshot snapshot) {
     this.snapshotEpoch = snapshot.snapshotEpoch();
     this.stateEpoch = snapshot.stateEpoch();
@@ -33,7 +33,7 @@ final class DurableSharePartitionState {
     merge(snapshot.stateBatches());
   }
 
-  /** Applies an update record. */
+  /** Applies a ShareUpdate record to the share partition's state. */
   void apply(ShareStateRecord.Update update) {
     updatesSinceSnapshot++;
     leaderEpoch = Math.max(leaderEpoch, update.leaderEpoch());

@@ -16,14 +16,17 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShareCoordinatorPartitionWriteQueue {
   /**
-   * The limit on queued requests. Callers wait for each response before they send the next request,
-   * so only a faulty caller reaches it.
+   * The maximum number of queued requests for one share partition. Only a faulty caller reaches it,
+   * because callers wait for each response before they send the next request.
    */
   private static final int MAX_WAITING = 100;
 
   final SharePartitionKey key;
 
-  /** The committed state; null if the log has none. */
+  /**
+   * The share partition's state as committed to {@code __share_group_state}, or null if that log
+   * has no state for it.
+   */
   @Nullable DurableSharePartitionState state;
 
   private final ArrayDeque<QueuedOperation> waiting = new ArrayDeque<>(0);
@@ -50,7 +53,8 @@ final class ShareCoordinatorPartitionWriteQueue {
   }
 
   /**
-   * Runs a request now, or after the in-flight write completes.
+   * Runs a share coordinator request now, or queues it if a write for this share partition is in
+   * flight.
    *
    * @param onError called instead if the request cannot run
    */
@@ -95,7 +99,7 @@ final class ShareCoordinatorPartitionWriteQueue {
     snapshot(after.snapshot(before.snapshotEpoch() + 1, nowMs), callback, out);
   }
 
-  /** Writes a snapshot record. */
+  /** Writes a snapshot of the share partition's state to {@code __share_group_state}. */
   void snapshot(
       ShareStateRecord.Snapshot snapshot,
       Consumer<ErrorCode> callback,

@@ -28,7 +28,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       new HashMap<>();
 
   /**
-   * Creates an empty shard.
+   * Creates a share coordinator shard with no share partitions.
    *
    * @param updatesPerSnapshot {@code share.coordinator.snapshot.update.records.per.snapshot}
    */
@@ -215,7 +215,10 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
         out);
   }
 
-  /** Returns the summary of a share partition's state. */
+  /**
+   * Returns a share partition's epochs, start offset and count of completed deliveries, without the
+   * per-record states.
+   */
   public SharePartitionStateSummary summary(SharePartitionKey key) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     DurableSharePartitionState state = entry == null ? null : entry.state;
@@ -254,7 +257,10 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
     out.respond(aggregator, ErrorCode.NONE);
   }
 
-  /** Combines several results into one, keeping the first error. */
+  /**
+   * Collects the error codes of several operations. When all have completed, it reports the first
+   * error, or NONE.
+   */
   private static final class ResultAggregator implements Consumer<ErrorCode> {
     private final Consumer<ErrorCode> callback;
     private int remaining;

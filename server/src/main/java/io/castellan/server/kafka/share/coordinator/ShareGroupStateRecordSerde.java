@@ -23,7 +23,10 @@ final class ShareGroupStateRecordSerde {
 
   private ShareGroupStateRecordSerde() {}
 
-  /** A parsed record key: the share partition and the record type. */
+  /**
+   * The parsed key of a {@code __share_group_state} record: the share partition, and whether the
+   * record is a snapshot or an update.
+   */
   record Key(SharePartitionKey shareKey, boolean isSnapshot) {}
 
   static CoordinatorRecord snapshot(SharePartitionKey key, ShareStateRecord.Snapshot snapshot) {

@@ -11,7 +11,7 @@ package io.castellan.server.kafka.share.coordinator;
  */
 public record SharePartitionStateSummary(
     int stateEpoch, int leaderEpoch, long startOffset, int deliveryCompleteCount) {
-  /** The summary of an uninitialized share partition. */
+  /** The state summary that is returned for a share partition that has not been initialized. */
   public static final SharePartitionStateSummary NONE =
       new SharePartitionStateSummary(0, 0, -1, -1);
 }

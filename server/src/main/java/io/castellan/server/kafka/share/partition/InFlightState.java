@@ -33,7 +33,10 @@ record InFlightState(
     return new InFlightState(state, deliveryCount, NO_MEMBER, 0, null);
   }
 
-  /** Returns whether the record can be acquired. */
+  /**
+   * Returns whether a share group member can acquire the record: it is AVAILABLE, and no state
+   * change for it is being written.
+   */
   boolean isAvailable() {
     return state == RecordState.AVAILABLE && pendingState == null;
   }
@@ -63,8 +66,8 @@ record InFlightState(
   }
 
   /**
-   * Returns a copy with the record state that will take effect once the share coordinator has
-   * persisted it.
+   * Returns a copy of this delivery state with a pending change to the given record state. The
+   * change takes effect once the share coordinator has persisted it.
    */
   InFlightState withPendingState(RecordState after) {
     return new InFlightState(state, deliveryCount, memberId, lockedUntilMs, after);

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 public final class OffsetRangeMap<V> {
 
   /**
-   * An offset range and its value.
+   * An offset range and the value that it maps to.
    *
-   * @param first inclusive
-   * @param last inclusive
+   * @param first the first offset, inclusive
+   * @param last the last offset, inclusive
    */
   public record Range<V>(long first, long last, V value) {
     /** Returns the number of offsets in the range. */
@@ -32,10 +32,11 @@ public final class OffsetRangeMap<V> {
   /** A function that computes the new value of an offset range from its current value. */
   public interface ValueUpdate<V> {
     /**
-     * Returns the new value. Called once for each subrange with a uniform value.
+     * Computes the new value for part of the updated offset range. Called once for each run of
+     * offsets that currently have the same value.
      *
-     * @param before null for offsets that have no value
-     * @return null to remove the value
+     * @param before the current value, or null if these offsets have none
+     * @return the new value, or null to remove the value
      */
     @Nullable V apply(@Nullable V before);
   }
@@ -63,7 +64,7 @@ public final class OffsetRangeMap<V> {
     mergeAdjacent(first, last);
   }
 
-  /** Sets the value of an offset range. */
+  /** Maps every offset from {@code first} to {@code last}, inclusive, to the given value. */
   public void set(long first, long last, V value) {
     update(first, last, before -> value);
   }
@@ -114,12 +115,18 @@ public final class OffsetRangeMap<V> {
     }
   }
 
-  /** Returns all ranges in order, valid until the next change. */
+  /**
+   * Returns a view of all ranges in offset order. The view is valid only until the map is next
+   * modified.
+   */
   public Collection<Range<V>> all() {
     return Collections.unmodifiableCollection(ranges.values());
   }
 
-  /** Returns a copy of the ranges that overlap the given one, clipped to it. */
+  /**
+   * Returns the stored ranges that overlap the offsets {@code first} to {@code last}, trimmed to
+   * these bounds.
+   */
   public List<Range<V>> between(long first, long last) {
     List<Range<V>> found = new ArrayList<>();
     Long from = ranges.floorKey(first);
@@ -135,13 +142,13 @@ public final class OffsetRangeMap<V> {
     return found;
   }
 
-  /** Returns the first range, or null if the map is empty. */
+  /** Returns the range with the lowest offsets, or null if the map is empty. */
   public @Nullable Range<V> first() {
     Map.Entry<Long, Range<V>> entry = ranges.firstEntry();
     return entry == null ? null : entry.getValue();
   }
 
-  /** Returns the number of ranges. */
+  /** Returns the number of offset ranges in this map. */
   public int count() {
     return ranges.size();
   }

@@ -14,7 +14,7 @@ public record PersistedSharePartitionState(
   /** The start offset of a share partition that has not been consumed yet. */
   public static final long NO_OFFSET = -1;
 
-  /** Returns a copy with the given start offset. */
+  /** Returns a copy of this share partition state with a different share-partition start offset. */
   public PersistedSharePartitionState withStartOffset(long offset) {
     return new PersistedSharePartitionState(stateEpoch, offset, batches);
   }

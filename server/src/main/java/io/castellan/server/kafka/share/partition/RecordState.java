@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * The delivery state of a record in a share partition (KIP-932), with the codes stored in the log.
  */
 public enum RecordState {
-  /** The record can be acquired. */
+  /** The record is available for delivery to a member of the share group. */
   AVAILABLE(0),
   /** A member holds the record's acquisition lock. Never persisted. */
   ACQUIRED(1),
@@ -26,17 +26,23 @@ public enum RecordState {
     this.code = (byte) code;
   }
 
-  /** Returns the code stored in the log. */
+  /** Returns the numeric code that represents this record state in {@code __share_group_state}. */
   public byte code() {
     return code;
   }
 
-  /** Returns whether this is a terminal state. */
+  /**
+   * Returns whether the record's delivery is complete, which is the case in the ACKNOWLEDGED and
+   * ARCHIVED states.
+   */
   public boolean isFinal() {
     return this == ACKNOWLEDGED || this == ARCHIVED;
   }
 
-  /** Returns the persisted state with the given code, or null if there is none. */
+  /**
+   * Returns the record state that the given code represents in {@code __share_group_state}, or null
+   * if the code is invalid.
+   */
   public static @Nullable RecordState ofCode(int code) {
     return switch (code) {
       case 0 -> AVAILABLE;

@@ -270,8 +270,8 @@ public final class SharePartition {
   }
 
   /**
-   * Returns whether this state is stale and must be read again, because an admin reset or deleted
-   * it or another broker leads the partition.
+   * Returns whether this in-memory share partition state is stale and must be reloaded. That is the
+   * case if an admin has reset or deleted the state, or if another broker now leads the partition.
    */
   public boolean isFenced() {
     return fenced;

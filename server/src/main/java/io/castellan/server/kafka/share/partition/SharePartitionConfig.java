@@ -23,7 +23,7 @@ public record SharePartitionConfig(
     boolean deadLettersEnabled,
     AutoOffsetReset autoOffsetReset) {
 
-  /** Creates a config without a dead-letter topic. */
+  /** Creates a share partition config in which dead-lettering is disabled. */
   public SharePartitionConfig(
       int lockDurationMs,
       int maxLocks,
@@ -53,7 +53,7 @@ public record SharePartitionConfig(
     record ByDuration(Duration age) implements AutoOffsetReset {}
 
     /**
-     * Parses the config value.
+     * Parses a value of {@code share.auto.offset.reset}.
      *
      * @throws IllegalArgumentException if it is not {@code latest}, {@code earliest}, or {@code
      *     by_duration:} followed by an ISO 8601 duration

@@ -71,7 +71,8 @@ final class SharePartitionStateWriteQueue {
   }
 
   /**
-   * Queues state changes from an acknowledgement.
+   * Queues the record state changes that a share consumer's acknowledgement caused, to be written
+   * to the share coordinator.
    *
    * @param callback receives {@code NONE} once they are persisted, or the error
    */
@@ -96,7 +97,10 @@ final class SharePartitionStateWriteQueue {
     queued.startOffsetChanged = true;
   }
 
-  /** Sends the queued changes unless a write is in progress. */
+  /**
+   * Sends the queued state changes to the share coordinator, unless an earlier write is still in
+   * flight.
+   */
   void send(long nowMs) {
     if (sent == null && !queued.isEmpty()) {
       sent = queued;
@@ -147,7 +151,7 @@ final class SharePartitionStateWriteQueue {
     return true;
   }
 
-  /** Returns whether the error is transient. */
+  /** Returns whether a state write that failed with this share coordinator error can be retried. */
   private static boolean isRetriable(ErrorCode error) {
     return switch (error) {
       case NOT_COORDINATOR,
@@ -183,12 +187,18 @@ final class SharePartitionStateWriteQueue {
     }
   }
 
-  /** Returns whether no change is queued or being written. */
+  /**
+   * Returns whether no share partition state change is queued or being written to the share
+   * coordinator.
+   */
   boolean isIdle() {
     return sent == null && queued.isEmpty();
   }
 
-  /** Drops all pending changes and fails their callbacks. */
+  /**
+   * Drops all state changes that have not yet been confirmed by the share coordinator, and passes
+   * the given error to their callbacks.
+   */
   void close(ErrorCode error) {
     List<Consumer<ErrorCode>> callbacks = new ArrayList<>(queued.callbacks);
     if (sent != null) {

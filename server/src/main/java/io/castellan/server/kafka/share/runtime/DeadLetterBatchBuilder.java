@@ -54,9 +54,9 @@ final class DeadLetterBatchBuilder {
   private long contentBytes;
 
   /**
-   * Creates a builder.
+   * Creates a builder for one dead-letter batch.
    *
-   * @param source the source partition
+   * @param source the partition from which the undeliverable records come
    * @param maxBytes the maximum batch size of the dead-letter topic
    */
   DeadLetterBatchBuilder(
@@ -137,10 +137,10 @@ final class DeadLetterBatchBuilder {
   }
 
   /**
-   * Writes as many records as fit into one batch.
+   * Writes as many dead-letter records to {@code out} as fit into one record batch.
    *
-   * @param until the exclusive upper bound of the source offsets
-   * @return the offset after the last record written
+   * @param until the offset in the source partition at which to stop, exclusive
+   * @return the source offset after the last record written
    */
   long write(ByteBuf out, long first, long until, long nowMs) {
     RecordBatchBuilder builder = new RecordBatchBuilder(out);

@@ -33,7 +33,7 @@ public final class DeadLetterBatchSender {
   private final PerBrokerClientCache<BrokerClient> clients;
 
   /**
-   * Creates the sender.
+   * Creates a sender that produces batches to dead-letter topics.
    *
    * @param partitions the partitions hosted on this broker
    * @param clients the connections to other brokers

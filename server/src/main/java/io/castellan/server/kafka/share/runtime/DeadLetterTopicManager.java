@@ -56,7 +56,10 @@ public final class DeadLetterTopicManager {
     this.operations = operations;
   }
 
-  /** Returns the topic's metadata, or null if it does not exist. */
+  /**
+   * Returns the metadata of the dead-letter topic with this name, or null if the topic does not
+   * exist.
+   */
   @Nullable TopicImage find(String name) {
     return cluster.get().topic(name);
   }
@@ -104,7 +107,10 @@ public final class DeadLetterTopicManager {
     return topicsBeingCreated.contains(name);
   }
 
-  /** Records that the topic exists and has passed validation. */
+  /**
+   * Records that the dead-letter topic exists and has passed validation, so that it no longer
+   * counts as being created.
+   */
   void markUsable(String name) {
     topicsBeingCreated.remove(name);
   }

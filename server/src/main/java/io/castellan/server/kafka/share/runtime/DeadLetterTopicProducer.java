@@ -95,8 +95,9 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
     }
 
     /**
-     * Runs one step of a dead-letter write on the worker. If the step throws, the write is
-     * abandoned and reported as complete, so that the share group is not blocked.
+     * Runs one step of a dead-letter write on the executor for blocking work. If the step throws,
+     * the write is abandoned but still reported as complete, so that the share group is not
+     * blocked.
      */
     void run(Consumer<WriteTask> step) {
       worker.execute(

@@ -30,7 +30,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
   private final Runnable createTopic;
 
   /**
-   * Creates a persister.
+   * Creates a persister that routes share partition state to the share coordinators.
    *
    * @param shards the share coordinator shards on this broker
    * @param cluster supplies the current partition leaders

@@ -38,7 +38,7 @@ public final class PartitionHighWatermarkLookup {
   private final PerBrokerClientCache<BrokerClient> clients;
 
   /**
-   * Creates a lookup.
+   * Creates a lookup for the high watermarks of local and remote partitions.
    *
    * @param partitions the partitions hosted on this broker
    * @param cluster supplies the current partition leaders

@@ -16,7 +16,10 @@ public final class ShareFetchWaiter {
     this.whenWoken = new AtomicReference<>(whenWoken);
   }
 
-  /** Runs the callback, unless the waiter was already woken or cancelled. */
+  /**
+   * Wakes the delayed share fetch by running its callback, unless the fetch was already woken or
+   * cancelled.
+   */
   public void wake() {
     Runnable callback = whenWoken.getAndSet(null);
     if (callback != null) {
@@ -29,7 +32,7 @@ public final class ShareFetchWaiter {
     whenWoken.set(null);
   }
 
-  /** Returns whether the waiter was woken or cancelled. */
+  /** Returns whether this delayed share fetch has already been woken or cancelled. */
   public boolean isDone() {
     return whenWoken.get() == null;
   }

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Prunes the {@code __share_group_state} logs: once a log has grown, it snapshots all share
- * partitions and deletes the records before the snapshots. Owned by its lane.
+ * Prunes the {@code __share_group_state} partitions. Once a partition's log has grown large, this
+ * class writes a snapshot of every share partition and deletes all older records. Owned by its
+ * lane.
  */
 public final class ShareGroupStateTopicPruner {
   private static final Logger log = LoggerFactory.getLogger(ShareGroupStateTopicPruner.class);
@@ -33,7 +34,10 @@ public final class ShareGroupStateTopicPruner {
   private final Lane lane;
   private final int intervalMs;
 
-  /** The number of records that remained after the last pruning, by partition. */
+  /**
+   * For each {@code __share_group_state} partition, the number of records that remained after it
+   * was last pruned.
+   */
   private final Map<Integer, Long> retainedRecords = new HashMap<>();
 
   /**
@@ -90,7 +94,10 @@ public final class ShareGroupStateTopicPruner {
         ignoredError -> {});
   }
 
-  /** Deletes the records before {@code until}. Thread-safe. */
+  /**
+   * Deletes the records below offset {@code until} from a {@code __share_group_state} partition.
+   * Thread-safe.
+   */
   void delete(HostedPartitionHandle partition, int partitionIndex, long until) {
     partition.deleteRecords(
         until,

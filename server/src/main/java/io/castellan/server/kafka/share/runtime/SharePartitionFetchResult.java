@@ -20,7 +20,7 @@ public record SharePartitionFetchResult(
     List<AcquiredRecords> acquired,
     int lockDurationMs) {
 
-  /** Returns a result without records. */
+  /** Returns a share fetch result with the given error code and no records. */
   public static SharePartitionFetchResult empty(ErrorCode error) {
     return new SharePartitionFetchResult(error, null, List.of(), 0);
   }

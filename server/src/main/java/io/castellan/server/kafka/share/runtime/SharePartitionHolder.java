@@ -53,7 +53,10 @@ final class SharePartitionHolder {
   private int leaderEpoch = -1;
   private boolean loading;
 
-  /** Whether the group has no more share sessions on this broker. */
+  /**
+   * Whether the share partition should be unloaded because its group has no more share sessions on
+   * this broker.
+   */
   private boolean evictionRequested;
 
   private boolean recheckScheduled;
@@ -62,7 +65,7 @@ final class SharePartitionHolder {
   private long timerDeadlineMs = Long.MAX_VALUE;
   private long lastUsedMs;
 
-  /** An operation on the loaded share partition. */
+  /** An operation that runs once the share partition's state has been loaded. */
   interface Task {
     /** Runs the operation on the share partition's lane. */
     void run(

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
  * so a missed request is detected. Thread-safe.
  */
 public final class ShareSessionCache {
-  /** The epoch of a request that opens a session. */
+  /** The share session epoch that a client sends to open a new share session. */
   public static final int INITIAL_EPOCH = 0;
 
-  /** The epoch of a request that closes a session. */
+  /** The share session epoch that a client sends to close its share session. */
   public static final int FINAL_EPOCH = -1;
 
   /** The maximum number of partitions per session, which bounds its memory. */
@@ -43,10 +43,10 @@ public final class ShareSessionCache {
   private record Session(int epoch, List<SharePartitionKey> partitions, Runnable onDisconnect) {}
 
   /**
-   * The result of a session lookup.
+   * The result of opening, updating or closing a share session.
    *
-   * @param error {@code NONE}, or the session error
-   * @param partitions all partitions in the session
+   * @param error {@code NONE}, or the share session error
+   * @param partitions all partitions in the share session
    */
   public record SessionResult(ErrorCode error, List<SharePartitionKey> partitions) {
     private static SessionResult failed(ErrorCode error) {
@@ -54,15 +54,15 @@ public final class ShareSessionCache {
     }
   }
 
-  /** Creates a cache that uses at most a sixteenth of the heap. */
+  /** Creates a share session cache that uses at most a sixteenth of the heap. */
   public ShareSessionCache(int maxSessions) {
     this(maxSessions, Runtime.getRuntime().maxMemory() / 16);
   }
 
   /**
-   * Creates a cache.
+   * Creates a share session cache.
    *
-   * @param maxBytes the heap limit for all sessions together
+   * @param maxBytes the maximum heap size of all sessions together
    */
   ShareSessionCache(int maxSessions, long maxBytes) {
     this.maxBytes = maxBytes;
@@ -117,8 +117,8 @@ public final class ShareSessionCache {
   }
 
   /**
-   * Returns whether a session with this many partitions fits within the limits, given all other
-   * sessions.
+   * Returns whether a share session with this many partitions would stay within the per-session
+   * partition limit and the memory limit for all sessions.
    */
   private boolean fits(SessionKey key, int partitions) {
     long bytes = bytes(key, partitions);
@@ -178,7 +178,10 @@ public final class ShareSessionCache {
     return closed[0] == null ? List.of() : closed[0].partitions;
   }
 
-  /** Returns the disconnect hook of a member's session; null if it has no session. */
+  /**
+   * Returns the callback that runs when the connection of the member's share session closes, or
+   * null if the member has no share session.
+   */
   public @Nullable Runnable onDisconnect(String groupId, String memberId) {
     Session session = sessions.get(new SessionKey(groupId, memberId));
     return session == null ? null : session.onDisconnect;
@@ -189,7 +192,7 @@ public final class ShareSessionCache {
     return sessions.keySet().stream().anyMatch(key -> key.groupId.equals(groupId));
   }
 
-  /** Returns the number of sessions. */
+  /** Returns the number of open share sessions. */
   public int count() {
     return sessions.size();
   }

@@ -47,7 +47,11 @@ final class DeferredTxnCoordinatorRequests {
     return nowMs + MAX_WAIT_MS;
   }
 
-  /** Defers a request, or fails it if its deadline has passed or too many are waiting. */
+  /**
+   * Queues a request until the previous transaction has completed. Fails the request with
+   * CONCURRENT_TRANSACTIONS instead if its deadline has passed or too many requests are already
+   * queued.
+   */
   void defer(
       TransactionMetadataCacheEntry entry,
       DeferredRequest request,
@@ -78,7 +82,7 @@ final class DeferredTxnCoordinatorRequests {
     return wakeAtMs;
   }
 
-  /** Fails the requests whose deadline has passed. */
+  /** Fails the deferred requests that have timed out, with CONCURRENT_TRANSACTIONS. */
   void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
     if (nowMs < wakeAtMs) {
       return;

@@ -3,11 +3,12 @@ package io.castellan.server.kafka.txn.core;
 import io.castellan.kafka.protocol.record.RecordBatch;
 
 /**
- * An EndTxn request, independent of its version.
+ * An EndTxn request of any API version.
  *
  * @param committed true to commit, false to abort
  * @param bumpsEpoch whether ending the transaction bumps the producer epoch (KIP-890)
- * @param spareProducerId an unused producer id, needed if the epoch is exhausted; -1 for none
+ * @param spareProducerId a newly allocated producer id that replaces the current one if the
+ *     producer epoch has reached its maximum; -1 if none was allocated
  */
 public record EndTxnParams(
     TransactionalProducerIdentity producer,
@@ -16,8 +17,8 @@ public record EndTxnParams(
     long spareProducerId) {
 
   /**
-   * Creates an EndTxn request without a replacement producer id. One is needed only in the rare
-   * case that the producer epoch is exhausted.
+   * Creates the parameters of an EndTxn request without allocating a new producer id. A new id is
+   * needed only in the rare case that the producer epoch has reached its maximum.
    */
   public EndTxnParams(
       TransactionalProducerIdentity producer, boolean committed, boolean bumpsEpoch) {

@@ -28,9 +28,9 @@ final class EndTxnProcessor {
   private int coordinatorEpoch;
 
   /**
-   * The time of the next check for failed writes that are due for a retry. It is never later than
-   * the earliest pending retry. Retries cover transaction markers and CompleteCommit or
-   * CompleteAbort records.
+   * The time at which to check next whether a failed write is due for a retry. These are writes of
+   * transaction markers and of CompleteCommit or CompleteAbort records. The check is never later
+   * than the earliest pending retry.
    */
   private long wakeAtMs = Long.MAX_VALUE;
 
@@ -43,7 +43,7 @@ final class EndTxnProcessor {
     coordinatorEpoch = epoch;
   }
 
-  /** Handles an EndTxn request, or its retry, from the current producer. */
+  /** Handles a new or retried EndTxn request from a producer that has not been fenced. */
   void end(
       TransactionMetadataCacheEntry entry,
       TransactionMetadata current,
@@ -185,7 +185,10 @@ final class EndTxnProcessor {
             entry.partitionsAwaitingMarker));
   }
 
-  /** Handles marker results: completes the transaction or schedules a retry. */
+  /**
+   * Handles the results of writing transaction markers to partitions. Completes the transaction if
+   * all markers are written, and schedules a retry for those that failed.
+   */
   void onMarkers(
       TransactionMetadataCacheEntry entry,
       TxnMarkers sent,

@@ -9,14 +9,15 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  * @param producerId the producer's current id if it is bumping its epoch (KIP-360); -1 for a new
  *     producer
  * @param epoch the producer's current epoch; -1 for a new producer
- * @param spareProducerId an unused producer id, in case one is needed; -1 for none
+ * @param spareProducerId a newly allocated producer id that the coordinator assigns if the producer
+ *     needs a new one; -1 if none was allocated
  */
 public record InitProducerIdParams(
     String transactionalId, int timeoutMs, long producerId, short epoch, long spareProducerId) {
 
   /**
-   * Returns a copy that carries an unused producer id, for the coordinator to assign if it needs a
-   * new one.
+   * Returns a copy of this InitProducerId request with a newly allocated producer id, which the
+   * coordinator assigns if the producer needs a new one.
    */
   public InitProducerIdParams withSpareProducerId(long id) {
     return new InitProducerIdParams(transactionalId, timeoutMs, producerId, epoch, id);

@@ -20,9 +20,11 @@ public enum KafkaTransactionState {
   PREPARE_COMMIT(2, "PrepareCommit"),
   /** The abort is decided, and its markers are being written. */
   PREPARE_ABORT(3, "PrepareAbort"),
-  /** All partitions have the commit marker. */
+  /**
+   * The transaction is committed, and the commit marker has been written to all of its partitions.
+   */
   COMPLETE_COMMIT(4, "CompleteCommit"),
-  /** All partitions have the abort marker. */
+  /** The transaction is aborted, and the abort marker has been written to all of its partitions. */
   COMPLETE_ABORT(5, "CompleteAbort"),
   /** The transactional id has expired. Never stored; the log has a tombstone instead. */
   DEAD(6, "Dead"),
@@ -40,7 +42,10 @@ public enum KafkaTransactionState {
     this.text = text;
   }
 
-  /** Returns the state name that tools show. */
+  /**
+   * Returns the transaction state's name as command-line tools print it, such as {@code
+   * PrepareCommit}.
+   */
   public String text() {
     return text;
   }
@@ -50,7 +55,10 @@ public enum KafkaTransactionState {
     return code;
   }
 
-  /** Returns the state with the given code, or null if there is none. */
+  /**
+   * Returns the transaction state that the given code represents in the transaction log, or null if
+   * there is none.
+   */
   static @Nullable KafkaTransactionState ofCode(int code) {
     for (KafkaTransactionState state : values()) {
       if (state.code == code) {
@@ -60,7 +68,10 @@ public enum KafkaTransactionState {
     return null;
   }
 
-  /** Returns the state with the given name, or null if there is none. */
+  /**
+   * Returns the transaction state with the given name, such as {@code PrepareCommit}, or null if
+   * there is none.
+   */
   public static @Nullable KafkaTransactionState ofText(String text) {
     for (KafkaTransactionState state : values()) {
       if (state.text.equals(text)) {

@@ -22,7 +22,10 @@ public record ProducerIdAndEpochResult(
         ErrorCode.NONE, transaction.clientProducerId(), transaction.clientProducerEpoch(), false);
   }
 
-  /** Returns an error result. */
+  /**
+   * Returns the result of a failed InitProducerId or EndTxn request, which has no producer id or
+   * epoch.
+   */
   public static ProducerIdAndEpochResult forError(ErrorCode error) {
     return new ProducerIdAndEpochResult(
         error, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, false);

@@ -11,7 +11,7 @@ public record ProducerIdBlock(long first, long last) {
   /** The number of producer ids in a block, which is the same in every Apache Kafka release. */
   public static final int SIZE = 1000;
 
-  /** Validates the bounds. */
+  /** Validates that the block's range of producer ids is not empty and not negative. */
   public ProducerIdBlock {
     if (first < 0 || last < first) {
       throw new IllegalArgumentException(

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
  * The transaction coordinator state of one {@code __transaction_state} partition (KIP-98). Owned by
  * its lane.
  *
- * <p>Every change is a record that takes effect once committed, and each transactional id has at
- * most one change in flight. The latest record of an id is therefore all that a new coordinator
- * needs; it completes any transaction that it loads in a prepare state.
+ * <p>Every change is written as a log record and takes effect once that record is committed. Each
+ * transactional id has at most one change in flight. A new coordinator therefore needs only the
+ * latest record of each id. It completes every transaction that it finds in PrepareCommit or
+ * PrepareAbort.
  */
 public final class TransactionCoordinatorShard implements CoordinatorShard {
   private final Map<String, TransactionMetadataCacheEntry> entries = new HashMap<>();
@@ -31,10 +32,10 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   private final BooleanSupplier useV1Records;
 
   /**
-   * Creates an empty shard.
+   * Creates a transaction coordinator shard with no transactional ids.
    *
-   * @param useV1Records whether all brokers can read the version 1 records that {@code
-   *     transaction.version} enables
+   * @param useV1Records whether to write version 1 of the {@code __transaction_state} record
+   *     format, which all brokers can read once {@code transaction.version} is enabled
    */
   public TransactionCoordinatorShard(
       TxnCoordinatorOptions options, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {

@@ -15,7 +15,10 @@ import org.jspecify.annotations.Nullable;
 final class TransactionMetadataCacheEntry {
   final String id;
 
-  /** The committed metadata; null while the first record is being written. */
+  /**
+   * The transaction metadata as last committed to the transaction log. It is null while the first
+   * record for this transactional id is being written.
+   */
   @Nullable TransactionMetadata current;
 
   /**
@@ -56,9 +59,9 @@ final class TransactionMetadataCacheEntry {
   private final BooleanSupplier useV1Records;
 
   /**
-   * Creates an entry.
+   * Creates the coordinator's cache entry for a transactional id.
    *
-   * @param useV1Records whether to write version 1 records; see {@link
+   * @param useV1Records whether to write version 1 of the transaction log record format; see {@link
    *     TransactionStateRecordSerde#of}
    */
   TransactionMetadataCacheEntry(
@@ -82,7 +85,10 @@ final class TransactionMetadataCacheEntry {
     void onWritten(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses next);
   }
 
-  /** Writes a state transition and applies it once it is committed. */
+  /**
+   * Writes new transaction metadata to the transaction log, and applies it in memory once the
+   * record is committed.
+   */
   void write(TransactionMetadata next, CoordinatorRecordsAndResponses out, WriteCallback callback) {
     writing = true;
     out.append(

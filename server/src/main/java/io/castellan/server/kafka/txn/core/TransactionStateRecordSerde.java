@@ -118,7 +118,10 @@ final class TransactionStateRecordSerde {
             stored.nextProducerId()));
   }
 
-  /** Groups the partitions by topic, relying on their sort order. */
+  /**
+   * Groups a transaction's partitions by topic. It relies on the partitions being sorted, so that
+   * those of a topic are adjacent.
+   */
   private static List<TransactionLogRecord.Value.Partitions> byTopic(
       TransactionMetadata transaction) {
     List<TransactionLogRecord.Value.Partitions> topics = new ArrayList<>();

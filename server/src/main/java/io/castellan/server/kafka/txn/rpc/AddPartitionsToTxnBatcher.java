@@ -26,10 +26,12 @@ final class AddPartitionsToTxnBatcher {
    */
   record BatchKey(TransactionalProducerIdentity producer, boolean addsPartitions) {}
 
-  /** Sends a batch to the transaction coordinator. */
+  /**
+   * Sends a batch of partitions to the transaction coordinator in one AddPartitionsToTxn request.
+   */
   interface Sender {
     /**
-     * Sends one batch.
+     * Sends one AddPartitionsToTxn request for the given partitions.
      *
      * @param callback called once, on any thread, with the error for each partition
      */
@@ -44,8 +46,8 @@ final class AddPartitionsToTxnBatcher {
   private final Sender sender;
 
   /**
-   * The queued requests for each producer and request kind. An empty list means that a request is
-   * in flight and none is queued.
+   * The queued AddPartitionsToTxn requests of each producer, with separate queues for adding and
+   * for verifying partitions. An empty list means that one request is in flight and none is queued.
    */
   private final Map<BatchKey, List<PendingRequest>> waiting = new ConcurrentHashMap<>();
 

@@ -30,7 +30,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   private final AddPartitionsToTxnBatcher batcher = new AddPartitionsToTxnBatcher(this::send);
 
   /**
-   * Creates a manager.
+   * Creates the manager that sends this broker's AddPartitionsToTxn requests.
    *
    * @param shards the transaction coordinator shards on this broker
    * @param cluster supplies the current partition leaders

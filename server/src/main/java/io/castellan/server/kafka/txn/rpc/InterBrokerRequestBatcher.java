@@ -40,26 +40,29 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
     Class<R> responseType();
 
     /**
-     * Returns the key that identifies a batch entry in the response. A request has at most one
-     * entry per key.
+     * Returns the key, such as a producer id, that matches an entry of a batched request with its
+     * result in the response. A request has at most one entry per key.
      */
     K keyOf(E entry);
 
     Record buildRequest(Collection<E> entries);
 
     /**
-     * Completes the batch entries for which the response has a result, and removes them from {@code
-     * inFlight}.
+     * Completes each entry of the batched request, such as a transaction marker, for which the
+     * response has a result. Removes these entries from {@code inFlight}.
      */
     void handleResponse(R response, Map<K, E> inFlight);
 
     /**
-     * Completes a batch entry for which the other broker returned no result, reporting a retriable
-     * failure to its caller.
+     * Reports a retriable failure for one entry of a batched request, such as a transaction marker.
+     * Called if the other broker returned no result for that entry.
      */
     void fail(E entry);
 
-    /** Returns whether requests can be sent at the negotiated version. */
+    /**
+     * Returns whether the API version negotiated with the other broker is new enough to send these
+     * requests.
+     */
     default boolean supports(int version) {
       return true;
     }

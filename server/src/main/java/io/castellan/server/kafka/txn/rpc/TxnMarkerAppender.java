@@ -30,8 +30,8 @@ public final class TxnMarkerAppender {
       long producerId, short epoch, boolean committed, boolean bumpsEpoch, int coordinatorEpoch) {}
 
   /**
-   * Notifies components that derive state from a partition's records, such as the group
-   * coordinator, of completed transactions.
+   * A listener for committed and aborted transactions. It is used by components that build their
+   * state from a partition's records, such as the group coordinator.
    */
   public interface Listener {
     /**
@@ -45,7 +45,7 @@ public final class TxnMarkerAppender {
   }
 
   /**
-   * Creates an appender.
+   * Creates an appender that writes transaction markers to local partitions.
    *
    * @param clock supplies the marker timestamps
    * @param timeoutMs how long to wait for replication, {@code request.timeout.ms}
@@ -58,9 +58,10 @@ public final class TxnMarkerAppender {
   }
 
   /**
-   * Appends a marker.
+   * Appends a transaction marker to a partition.
    *
-   * @param whenDone receives {@code NONE} once the whole ISR has it, or the error
+   * @param whenDone receives {@code NONE} once the marker is replicated to the whole ISR, or the
+   *     error
    */
   public void append(HostedPartitionHandle partition, Marker marker, Consumer<ErrorCode> whenDone) {
     ByteBuf batch = batchOf(marker);

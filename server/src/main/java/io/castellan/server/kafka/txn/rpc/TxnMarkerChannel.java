@@ -31,8 +31,8 @@ public final class TxnMarkerChannel {
   private final InterBrokerRequestBatcher<Long, PendingMarker, WriteTxnMarkers.Response> channel;
 
   /**
-   * A transaction marker that is waiting to be sent, with the partitions on this channel's broker
-   * that need it.
+   * A transaction marker that is waiting to be sent to a broker, with the partitions to which that
+   * broker must write it.
    */
   private record PendingMarker(
       TxnMarkers markers,

@@ -16,7 +16,10 @@ public final class TxnPartitionVerificationMetrics {
   private final ConcurrentSummaryMetric micros = new ConcurrentSummaryMetric();
   private final LongAdder failures = new LongAdder();
 
-  /** Wraps a callback so that it records the latency and any failure. */
+  /**
+   * Wraps the callback of an AddPartitionsToTxn request, so that the request's latency and any
+   * failure are recorded in the metrics.
+   */
   Consumer<ErrorCode> timed(Consumer<ErrorCode> callback) {
     long startNanos = System.nanoTime();
     return error -> {
@@ -28,7 +31,7 @@ public final class TxnPartitionVerificationMetrics {
     };
   }
 
-  /** Declares the latency and the failure count. */
+  /** Registers the metrics for the latency and the failures of AddPartitionsToTxn requests. */
   public void declareMetrics(MetricRegistry registry) {
     MBeanType type = new MBeanType("kafka.server", "AddPartitionsToTxnManager");
     registry.histogram(

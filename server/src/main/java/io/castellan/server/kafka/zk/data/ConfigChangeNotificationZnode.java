@@ -18,9 +18,9 @@ public final class ConfigChangeNotificationZnode {
   private ConfigChangeNotificationZnode() {}
 
   /**
-   * Encodes a notification in format version 2.
+   * Encodes a config change notification in format version 2.
    *
-   * @param entityPath such as {@code topics/t} or {@code brokers/<default>}
+   * @param entityPath the changed entity, such as {@code topics/t} or {@code brokers/<default>}
    */
   public static byte[] encode(String entityPath) {
     return ZnodeJsonWriter.writeObject(

@@ -39,9 +39,9 @@ public final class ConsumerOffsetZnode {
   }
 
   /**
-   * Parses an offset.
+   * Parses the committed offset in a consumer offset znode.
    *
-   * @param path used in error messages
+   * @param path the znode's path, for error messages
    * @throws MalformedKafkaZnodeException if the data is not a number
    */
   public static long decode(String path, byte @Nullable [] data) {

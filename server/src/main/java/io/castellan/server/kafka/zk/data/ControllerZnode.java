@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public record ControllerZnode(int brokerId, long timestampMs, int kraftControllerEpoch) {
   public static final String PATH = "/controller";
 
-  /** Encodes the znode in format version 2. */
+  /** Encodes the {@code /controller} znode in format version 2. */
   public byte[] encode() {
     return ZnodeJsonWriter.writeObject(
         json -> {

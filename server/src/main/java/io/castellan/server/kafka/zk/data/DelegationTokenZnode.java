@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 public final class DelegationTokenZnode {
   public static final String PARENT = "/delegation_token/tokens";
 
-  /** The parent of the token change notifications. */
+  /** The parent znode of the delegation token change notifications. */
   public static final String CHANGES = "/delegation_token/token_changes";
 
   /**
@@ -25,7 +25,10 @@ public final class DelegationTokenZnode {
 
   private DelegationTokenZnode() {}
 
-  /** Returns the paths of the parent znodes, parents before children. */
+  /**
+   * Returns the paths of the znodes under which delegation tokens and their change notifications
+   * are stored, parents before children.
+   */
   public static List<String> parents() {
     return List.of("/delegation_token", PARENT, CHANGES);
   }
@@ -34,7 +37,7 @@ public final class DelegationTokenZnode {
     return PARENT + "/" + tokenId;
   }
 
-  /** Encodes a token in format version 3. */
+  /** Encodes a delegation token as znode data in format version 3. */
   public static byte[] encode(DelegationToken token) {
     return ZnodeJsonWriter.writeObject(
         json -> {
@@ -56,7 +59,7 @@ public final class DelegationTokenZnode {
   }
 
   /**
-   * Parses a token of format version 1 to 3.
+   * Parses a delegation token znode of format version 1, 2 or 3.
    *
    * @throws MalformedKafkaZnodeException if the data is invalid
    */

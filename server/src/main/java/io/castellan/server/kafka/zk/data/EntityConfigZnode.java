@@ -52,9 +52,9 @@ public final class EntityConfigZnode {
   }
 
   /**
-   * Parses a config. An empty znode has no overrides.
+   * Parses the config overrides in an entity's config znode. An empty znode has none.
    *
-   * @param path used in error messages
+   * @param path the znode's path, for error messages
    */
   public static Map<String, String> decode(String path, byte @Nullable [] data) {
     Map<String, String> config = new TreeMap<>();

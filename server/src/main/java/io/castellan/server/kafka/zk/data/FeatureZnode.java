@@ -19,7 +19,10 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
     maxLevels = Map.copyOf(maxLevels);
   }
 
-  /** Encodes the znode in format version 1 or 2. */
+  /**
+   * Encodes the {@code /feature} znode in the format version (1 or 2) that the inter-broker
+   * protocol version requires.
+   */
   public byte[] encode(KafkaZnodeSchemaVersions format) {
     int version = Math.max(1, format.featureVersion());
     return ZnodeJsonWriter.writeObject(
@@ -40,7 +43,8 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
   }
 
   /**
-   * Returns whether the data has format version 1, the only one that brokers before 3.3 can read.
+   * Returns whether the {@code /feature} znode's data has format version 1, the only version that
+   * brokers before 3.3 can read.
    */
   public static boolean isVersion1(byte @Nullable [] data) {
     return ZnodeJsonObject.parse(PATH, data).intOr("version", 1) == 1;

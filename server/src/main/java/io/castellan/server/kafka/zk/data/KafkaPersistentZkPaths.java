@@ -7,7 +7,10 @@ public final class KafkaPersistentZkPaths {
   /** The znode whose data version is used to generate broker IDs. */
   public static final String BROKER_SEQUENCE_ID = "/brokers/seqid";
 
-  /** All paths in the order in which Apache Kafka creates them, parents before children. */
+  /**
+   * The paths of all persistent znodes that a broker creates at startup. They are in Apache Kafka's
+   * order, with parents before children.
+   */
   public static final List<String> ALL =
       List.of(
           "/consumers",

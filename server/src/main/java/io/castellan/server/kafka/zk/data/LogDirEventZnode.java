@@ -25,7 +25,7 @@ public final class LogDirEventZnode {
         });
   }
 
-  /** Parses the ID of the reporting broker. */
+  /** Parses a log directory failure notification and returns the ID of the broker that wrote it. */
   public static int decode(String path, byte @Nullable [] data) {
     return ZnodeJsonObject.parse(path, data).intValue("broker");
   }

@@ -33,9 +33,9 @@ public final class PartitionListZnodeFormat {
   }
 
   /**
-   * Parses the partition list.
+   * Parses the list of topic partitions in a znode's JSON data.
    *
-   * @param path used in error messages
+   * @param path the znode's path, for error messages
    */
   public static List<TopicPartition> decode(String path, byte @Nullable [] data) {
     List<TopicPartition> partitions = new ArrayList<>();

@@ -30,7 +30,7 @@ public record PartitionStateZnode(
     eligible = List.copyOf(eligible);
   }
 
-  /** Creates a state without eligible leader replicas. */
+  /** Creates a partition state with no eligible leader replicas (ELR). */
   public PartitionStateZnode(
       int controllerEpoch, int leader, int leaderEpoch, List<Integer> isr, boolean recovering) {
     this(controllerEpoch, leader, leaderEpoch, isr, recovering, List.of());
@@ -41,7 +41,7 @@ public record PartitionStateZnode(
         controllerEpoch, leader, leaderEpoch, newIsr, recovering, eligible);
   }
 
-  /** Returns a copy with different eligible leader replicas. */
+  /** Returns a copy of this partition state with the given eligible leader replicas (ELR). */
   public PartitionStateZnode withEligible(List<Integer> newEligible) {
     return new PartitionStateZnode(
         controllerEpoch, leader, leaderEpoch, isr, recovering, newEligible);

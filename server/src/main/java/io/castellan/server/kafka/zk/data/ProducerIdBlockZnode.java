@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public record ProducerIdBlockZnode(int brokerId, long first, long last) {
   public static final String PATH = "/latest_producer_id_block";
 
-  /** The number of IDs in a block. */
+  /** The number of producer IDs in each block that is allocated to a broker. */
   public static final int BLOCK_SIZE = 1000;
 
   /**

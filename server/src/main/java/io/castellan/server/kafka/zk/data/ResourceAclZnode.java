@@ -41,7 +41,10 @@ public final class ResourceAclZnode {
     return paths;
   }
 
-  /** Returns the parent path for one resource type and pattern type. */
+  /**
+   * Returns the path of the znode under which the ACLs of this resource type and pattern type are
+   * stored.
+   */
   public static String parent(ResourceType type, boolean prefixed) {
     return (prefixed ? PREFIXED : LITERAL) + "/" + type.znodeName();
   }

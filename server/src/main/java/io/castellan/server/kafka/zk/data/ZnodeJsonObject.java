@@ -41,7 +41,7 @@ final class ZnodeJsonObject {
     throw new MalformedKafkaZnodeException(path, "expected: a JSON object");
   }
 
-  /** Parses a znode into an object, list, string, number or boolean. */
+  /** Parses a znode's data as JSON and returns an object, list, string, number or boolean. */
   static Object parseValue(String path, byte @Nullable [] data) {
     if (data == null || data.length == 0) {
       throw new MalformedKafkaZnodeException(path, "no data; expected: JSON");
@@ -101,7 +101,7 @@ final class ZnodeJsonObject {
     };
   }
 
-  /** Returns the keys in document order. */
+  /** Returns the keys of this JSON object in the order in which they appear in the znode's data. */
   Set<String> keys() {
     return values.keySet();
   }

@@ -101,7 +101,9 @@ public final class KafkaAclStore {
     return initialLoad;
   }
 
-  /** Reloads after a session expiry, which drops all watches. */
+  /**
+   * Reloads the ACLs after the ZooKeeper session has expired, because an expiry drops all watches.
+   */
   public void onExpired() {
     if (watching) {
       start();
@@ -258,7 +260,10 @@ public final class KafkaAclStore {
     }
   }
 
-  /** Abandons the current load on session expiry. The next session starts another. */
+  /**
+   * Abandons loading the ACLs if the ZooKeeper session has expired. The next session loads them
+   * again.
+   */
   private void onReadFailure(KeeperError error) {
     if (error == KeeperError.SESSION_EXPIRED) {
       loading = null;
@@ -458,7 +463,8 @@ public final class KafkaAclStore {
                 created -> {
                   if (created.error() == KeeperError.NO_NODE) {
                     log.error(
-                        "Cannot store ACLs because the parent znode is missing. Create it, or restart the broker path={}",
+                        "Cannot store ACLs because the parent znode is missing. Create it, or"
+                            + " restart the broker path={}",
                         path);
                     done.accept(ErrorCode.UNKNOWN_SERVER_ERROR);
                   } else {

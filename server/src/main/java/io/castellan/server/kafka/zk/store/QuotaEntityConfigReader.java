@@ -30,7 +30,9 @@ public final class QuotaEntityConfigReader {
     this.reader = new KafkaClusterZnodeReader(znodes);
   }
 
-  /** Rereads one entity's config. */
+  /**
+   * Rereads the quota config of one entity, such as a client id or an IP address, from ZooKeeper.
+   */
   public void read(String entityPath, Consumer<ClusterMetadataDelta> publish) {
     reader.configIfReadable(
         EntityConfigZnode.ROOT + "/" + entityPath,
@@ -42,7 +44,10 @@ public final class QuotaEntityConfigReader {
         });
   }
 
-  /** Reads all entity configs and clears those of entities that no longer exist. */
+  /**
+   * Reads the quota configs of all clients, user-client pairs and IP addresses, and clears the
+   * configs of those that no longer exist in ZooKeeper.
+   */
   public void readAll(ClusterMetadataDelta delta, Runnable done) {
     Set<String> before = Set.copyOf(loadedPaths);
     before.forEach(path -> delta.putEntityConfig(path, Map.of()));

@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The broker's ZooKeeper operations, each retried on connection loss. Owned by the controller lane,
- * where the callbacks run.
+ * Runs the broker's ZooKeeper operations and retries each one after a connection loss. Owned by the
+ * controller lane, which also runs the callbacks.
  */
 public final class RetryingZkClient {
   private static final Logger log = LoggerFactory.getLogger(RetryingZkClient.class);
@@ -285,7 +285,10 @@ public final class RetryingZkClient {
     }
   }
 
-  /** An asynchronous iteration with a bounded number of items in flight. */
+  /**
+   * Runs an asynchronous action for each item of a collection, and limits how many of these actions
+   * are in flight at once.
+   */
   private static final class WindowedIteration<T> {
     private final Iterator<T> remaining;
     private final int window;

@@ -72,7 +72,10 @@ public final class ZkDelegationTokenStore {
     return loaded;
   }
 
-  /** Reloads after a session expiry, which drops all watches. */
+  /**
+   * Reloads the delegation tokens after the ZooKeeper session has expired, because an expiry drops
+   * all watches.
+   */
   public void onExpired() {
     if (watching) {
       start(() -> {});
@@ -157,7 +160,10 @@ public final class ZkDelegationTokenStore {
     tokens = Map.copyOf(updated);
   }
 
-  /** Handles a watch event and returns whether it was about tokens. */
+  /**
+   * Handles a ZooKeeper watch event, and returns whether the event announced a change to delegation
+   * tokens.
+   */
   public boolean onEvent(String path) {
     if (!path.equals(DelegationTokenZnode.CHANGES)) {
       return false;

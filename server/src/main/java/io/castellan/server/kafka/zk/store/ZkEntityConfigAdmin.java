@@ -212,8 +212,9 @@ public final class ZkEntityConfigAdmin {
   }
 
   /**
-   * For {@code users/u/clients/c}, deletes the {@code clients} znode if it is empty, and then the
-   * user if it has no config.
+   * Cleans up the parents of a deleted {@code users/<user>/clients/<client>} config znode. Deletes
+   * the {@code clients} znode if it has no children, and then the user's znode if it holds no
+   * config.
    */
   private void removeParents(String path, Runnable done) {
     int clientsIndex = path.lastIndexOf("/clients/");

@@ -52,7 +52,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
   /** For each server, the time of the last attempt to reconnect to it after a lost connection. */
   private final Map<Long, Long> lastReconnectMs = new HashMap<>();
 
-  /** For each server, the time of the first resent notification that it has not answered. */
+  /**
+   * For each server that has stopped responding, the time at which an election notification was
+   * first resent to it.
+   */
   private final Map<Long, Long> unansweredSinceMs = new HashMap<>();
 
   private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
@@ -60,7 +63,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
   private final RebindableQuorumListener port;
   private boolean stopped;
 
-  /** Receives election events on the ensemble lane. */
+  /**
+   * A listener for election notifications and unreachable servers. It is called on the ensemble
+   * lane.
+   */
   public interface Listener {
     /** Called for each notification from another server. */
     void onMessage(long from, ElectionMessage message);
@@ -122,7 +128,10 @@ public final class ElectionConnectionManager implements AutoCloseable {
     port.rebind(addresses);
   }
 
-  /** Accepts election connections from a shared port, in place of an election port. */
+  /**
+   * Accepts election connections through a port that is shared with other protocols, instead of
+   * binding an election port.
+   */
   public void acceptFrom(MultiplexedZooKeeperPort shared) {
     port.acceptFrom(shared, MultiplexedZooKeeperPort.Protocol.ELECTION);
   }

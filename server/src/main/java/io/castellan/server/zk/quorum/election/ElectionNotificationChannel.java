@@ -35,16 +35,20 @@ final class ElectionNotificationChannel extends ByteToMessageDecoder {
   /** The latest notification, held until the channel is writable again. */
   private @Nullable ElectionMessage pendingMessage;
 
-  /** Receives the connection's events on its event loop. */
+  /**
+   * A listener for the messages and the closing of an election connection. It is called on the
+   * connection's event loop.
+   */
   interface Listener {
     /**
-     * Called when an accepted connection has identified itself.
+     * Called when the peer on an incoming election connection has sent its initial message with its
+     * server ID.
      *
-     * @return the reason to reject it, or null
+     * @return the reason to reject the connection, or null to accept it
      */
     @Nullable String onHello(ChannelHandlerContext context, ElectionHello hello);
 
-    /** Called for each notification. */
+    /** Called for each election notification that the peer sends. */
     void onMessage(long from, ElectionMessage message);
 
     /** Runs a task once all notifications received so far are processed. */

@@ -48,7 +48,10 @@ final class OneWayElectionConnectionDetector {
         .formatted(to, serverId, serverId);
   }
 
-  /** Stops tracking a server that has connected or is unreachable. */
+  /**
+   * Stops waiting for a server to connect back, because it has now connected or has turned out to
+   * be unreachable.
+   */
   void clear(long server) {
     dueMs.remove(server);
   }

@@ -84,7 +84,7 @@ public final class QuorumElectionAddresses {
     return addressTimeoutMs > 0;
   }
 
-  /** Returns the connect timeout for a server. */
+  /** Returns the timeout for opening an election connection to the given server. */
   int timeoutMs(long id) {
     return members.getOrDefault(id, List.of()).size() > 1
         ? Math.min(addressTimeoutMs, connectTimeoutMs)
@@ -123,7 +123,10 @@ public final class QuorumElectionAddresses {
         || failedAttempts.merge(id, 1, Integer::sum) % memberAddresses.size() == 0;
   }
 
-  /** Returns the address to try next, or null if none is known. Called on the ensemble lane. */
+  /**
+   * Returns the election address to use for the next attempt to connect to a server, or null if
+   * none is known. Called on the ensemble lane.
+   */
   @Nullable InetSocketAddress find(long id) {
     List<InetSocketAddress> memberAddresses = members.get(id);
     return memberAddresses == null

@@ -11,11 +11,11 @@ enum ZkWatcherType {
   CHILDREN(1),
   /** Data watches, set by exists and getData. */
   DATA(2),
-  /** Watches of every type. */
+  /** Selects all watches on the path, whatever their type. */
   ANY(3),
-  /** Persistent watches. */
+  /** Selects the persistent, non-recursive watches that were set by addWatch. */
   PERSISTENT(4),
-  /** Persistent recursive watches. */
+  /** Selects the persistent recursive watches that were set by addWatch. */
   PERSISTENT_RECURSIVE(5);
 
   private final int code;

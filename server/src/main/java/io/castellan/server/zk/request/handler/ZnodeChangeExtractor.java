@@ -3,7 +3,10 @@ package io.castellan.server.zk.request.handler;
 import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 
-/** Helpers for write handlers. */
+/**
+ * Extracts the znode change from a prepared transaction, so that a write request's handler can
+ * build its response.
+ */
 final class ZnodeChangeExtractor {
   private ZnodeChangeExtractor() {}
 

@@ -66,7 +66,7 @@ public final class ShareCoordinatorSimulator {
 
   /** A request or event that the simulator applies to the share coordinator. */
   public interface ShardAction {
-    /** Applies the request or event to the coordinator shard. */
+    /** Applies this action, such as a request or a timer event, to the share coordinator shard. */
     void run(ShareCoordinatorShard shard, long nowMs, CoordinatorRecordsAndResponses out);
   }
 
@@ -96,7 +96,7 @@ public final class ShareCoordinatorSimulator {
     assertReplayMatches();
   }
 
-  /** Returns whether no append is in flight. */
+  /** Returns whether the simulated share coordinator has no log append in flight. */
   public boolean isIdle() {
     return appends.isEmpty();
   }
@@ -164,7 +164,10 @@ public final class ShareCoordinatorSimulator {
                 out));
   }
 
-  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
+  /**
+   * Fails over to a new coordinator. Of the log appends that are in flight, a random number of the
+   * oldest reach the log and the rest are lost.
+   */
   private void failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
     CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();

@@ -35,7 +35,10 @@ final class SimulatedSharePartitionLog {
     end = last + 1;
   }
 
-  /** Returns a few whole batches, starting with the one that contains the offset. */
+  /**
+   * Reads one to four record batches from the simulated log, starting with the batch that contains
+   * the offset.
+   */
   List<ShareFetchBatchRange> read(long offset) {
     List<ShareFetchBatchRange> found = new ArrayList<>();
     int limit = 1 + random.nextInt(4);

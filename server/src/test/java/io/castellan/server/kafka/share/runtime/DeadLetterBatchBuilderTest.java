@@ -64,7 +64,7 @@ class DeadLetterBatchBuilderTest {
   }
 
   @Test
-  void readFailsIfLogIsClosed(@TempDir Path directory) throws Exception {
+  void readingRecordsFromClosedLogThrowsIoException(@TempDir Path directory) throws Exception {
     HostedPartitionHandle partition;
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
       partition = partitions.lead(0, 1);

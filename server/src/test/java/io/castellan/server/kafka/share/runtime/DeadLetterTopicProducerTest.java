@@ -15,7 +15,7 @@ class DeadLetterTopicProducerTest {
   @Test
   // Passing null is safe, because the config lookup throws before the null arguments are used.
   @SuppressWarnings("NullAway")
-  void deadLetterWriteStillRunsItsCallbackWhenGroupConfigLookupThrows() {
+  void deadLetterWriteCompletesEvenIfGroupConfigIsInvalid() {
     DeadLetterTopicProducer producer =
         new DeadLetterTopicProducer(
             group -> {

@@ -10,7 +10,10 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** A persister that reports every share partition as new and discards writes. */
+/**
+ * A stub for the share coordinator that reports every share partition as never consumed, and
+ * discards all state writes.
+ */
 public class NoOpShareStatePersister implements ShareStatePersister {
   @Override
   public void read(

@@ -26,7 +26,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 
-/** A test fixture that leads partitions of one topic without a cluster. */
+/**
+ * A test fixture that runs a replica manager as the leader of one topic's partitions, without a
+ * cluster.
+ */
 public final class PartitionLeaderFixture implements AutoCloseable {
   public static final Uuid TOPIC_ID = new Uuid(1, 2);
   private static final String TOPIC = "t";
@@ -36,7 +39,7 @@ public final class PartitionLeaderFixture implements AutoCloseable {
   private final LogDirectories directories;
   private final ReplicaManager replicaManager;
 
-  /** Creates the fixture with its logs in the directory. */
+  /** Creates the fixture, which stores its partition logs in the given directory. */
   public PartitionLeaderFixture(Path dir) {
     this.dir = dir;
     this.directories = LogDirectories.open(List.of(dir));
@@ -87,7 +90,7 @@ public final class PartitionLeaderFixture implements AutoCloseable {
     return Objects.requireNonNull(replicaManager.registry().find(topicPartition));
   }
 
-  /** Appends a batch of one record. */
+  /** Appends a record batch with a single record to the partition. */
   public static void append(HostedPartitionHandle partition) throws Exception {
     ByteBuf records = Unpooled.directBuffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(records);
@@ -96,7 +99,10 @@ public final class PartitionLeaderFixture implements AutoCloseable {
     append(partition, records);
   }
 
-  /** Appends a batch, and releases it. */
+  /**
+   * Appends a record batch to the partition, waits for the append to succeed and releases the
+   * batch's buffer.
+   */
   static void append(HostedPartitionHandle partition, ByteBuf records) throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     partition.append(

@@ -13,7 +13,7 @@ class ShareGroupStateTopicPrunerTest {
   @Test
   // The pruner gets a null coordinator runtime, because deleting records does not use it.
   @SuppressWarnings("NullAway")
-  void logsFailedDeletionAsWarning(@TempDir Path directory) throws Exception {
+  void logsWarningWhenDeletingOldShareStateRecordsFails(@TempDir Path directory) throws Exception {
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory);
         BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
       HostedPartitionHandle partition = partitions.lead(0, 1);

@@ -122,7 +122,8 @@ class SharePartitionManagerTest {
 
     broker.lead(0, 3);
 
-    // acquisitions are not persisted, so the record is available again
+    // The share partition was reloaded. Acquisition locks are not persisted, so the record can be
+    // acquired again.
     assertEquals(1, fetch(partition, "a"));
     assertEquals(0, fetch(partition, "b"));
   }
@@ -162,7 +163,7 @@ class SharePartitionManagerTest {
    * partitions instead, so a second fetch must then be woken.
    */
   @Test
-  void releasedRecordsWakeNextDelayedShareFetchIfFirstDoesNotAcquireThem() throws Exception {
+  void wakesNextWaitingShareFetchIfReleasedRecordsRemainUnacquired() throws Exception {
     HostedPartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
@@ -199,8 +200,8 @@ class SharePartitionManagerTest {
     for (int offset = 1; offset < MAX_LOCKS - 1; offset++) {
       acknowledge(partition, "a", offset, ACCEPT);
     }
-    // The first record is still unacknowledged, so the limit on in-flight records is still reached
-    // and no fetch is woken.
+    // The first record is unacknowledged, so the share-partition start offset cannot advance. The
+    // partition therefore stays at its limit of in-flight records, and no waiting fetch is woken.
     assertEquals(0, woken.get());
     acknowledge(partition, "a", MAX_LOCKS - 1, RELEASE);
     assertEquals(1, woken.get());

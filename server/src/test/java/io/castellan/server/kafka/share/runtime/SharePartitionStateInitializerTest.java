@@ -71,7 +71,7 @@ class SharePartitionStateInitializerTest {
   }
 
   @Test
-  void doesNotResetShareStateThatSameGroupAlreadyInitializedWithHigherEpoch() {
+  void keepsExistingShareStateThatHasHigherStateEpoch() {
     initialize((group, callback) -> callback.accept(5));
 
     assertEquals(List.of(), operations);
@@ -79,7 +79,7 @@ class SharePartitionStateInitializerTest {
   }
 
   @Test
-  void formerGroupCoordinatorDoesNotDeleteStateWithHigherEpoch() {
+  void brokerThatNoLongerCoordinatesGroupLeavesShareStateUnchanged() {
     initialize((group, callback) -> {});
 
     assertEquals(List.of(), operations);

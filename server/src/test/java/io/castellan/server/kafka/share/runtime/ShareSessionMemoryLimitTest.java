@@ -17,7 +17,7 @@ class ShareSessionMemoryLimitTest {
   }
 
   @Test
-  void allShareSessionsCountAgainstOneMemoryLimit() {
+  void rejectsNewShareSessionWhenTotalMemoryLimitIsReached() {
     ShareSessionCache sessions = new ShareSessionCache(100, 6500);
     assertEquals(ErrorCode.NONE, sessions.open("g", "a", partitions(0, 60), () -> {}).error());
     assertEquals(

@@ -14,7 +14,7 @@ final class SimulatedTxnPartition {
 
   /** Observes the appends to the partition. */
   interface AppendListener {
-    /** Called when a transactional value is appended. */
+    /** Called when a producer appends a record to the partition as part of a transaction. */
     void onWritten(long producerId, short epoch, String value);
 
     /** Called when a transaction marker is appended. */
@@ -59,9 +59,9 @@ final class SimulatedTxnPartition {
       return TxnMarkerOutcome.COORDINATOR_FENCED;
     }
     if (marker.bumpsEpoch() && marker.epoch() == producer.epoch && !producer.open.isEmpty()) {
-      // KIP-1228: ignore this marker, which is a late duplicate from the previous transaction. The
-      // open transaction already uses the epoch in the marker, so it began after the original
-      // marker bumped the epoch.
+      // KIP-1228: ignore this marker, because it is a late duplicate from the previous transaction.
+      // The open transaction already uses the marker's epoch, so that transaction must have started
+      // after the original marker was written.
       return TxnMarkerOutcome.DONE;
     }
     producer.epoch = marker.epoch();
@@ -76,7 +76,7 @@ final class SimulatedTxnPartition {
     return TxnMarkerOutcome.DONE;
   }
 
-  /** Returns the committed values, in order. */
+  /** Returns the record values that committed transactions wrote to this partition, in order. */
   List<String> committed() {
     return committed;
   }

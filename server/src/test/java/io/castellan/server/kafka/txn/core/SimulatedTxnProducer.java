@@ -72,7 +72,7 @@ final class SimulatedTxnProducer {
     return phase == Phase.FENCED;
   }
 
-  /** Returns whether the producer considers no transaction open. */
+  /** Returns whether this simulated producer believes that it has no open transaction. */
   boolean isBetweenTransactions() {
     return phase == Phase.READY || phase == Phase.FENCED;
   }

@@ -243,7 +243,7 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
-  void fencedProducerRetryingEndTxnNeverReceivesNewProducersEpoch() {
+  void fencedProducerThatRetriesEndTxnGetsProducerFencedError() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0, true));
     advanceTime(5_000);

@@ -86,8 +86,8 @@ final class TxnCoordinatorSimulator {
   }
 
   /**
-   * Turns each value appended to the simulated offsets partition into a transactional offset
-   * commit, using the value as the topic name.
+   * Simulates transactional offset commits. For each value that is appended to the simulated
+   * offsets partition, it commits an offset for the topic whose name equals that value.
    */
   private final class OffsetCommitListener implements SimulatedTxnPartition.AppendListener {
     @Override
@@ -121,7 +121,7 @@ final class TxnCoordinatorSimulator {
     assertEquals(expected, offsets.currentOffsets());
   }
 
-  /** Returns all records of the compacted log. */
+  /** Returns the latest record of each transactional id in the simulated transaction state log. */
   List<CoordinatorRecord> records() {
     return List.copyOf(log.values());
   }
@@ -257,7 +257,10 @@ final class TxnCoordinatorSimulator {
         TransactionStateRecordSerde.readKey(ByteBuffer.wrap(record.key())));
   }
 
-  /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
+  /**
+   * Fails over to a new coordinator. Of the log appends that are in flight, a random number of the
+   * oldest reach the log and the rest are lost.
+   */
   private TransactionCoordinatorShard failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
     CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();

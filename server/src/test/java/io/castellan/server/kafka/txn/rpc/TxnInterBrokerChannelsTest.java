@@ -72,7 +72,7 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void sendsOneMarkerPerProducerPerRequestAndTreatsUnansweredMarkersAsRetriable() throws Exception {
+  void retriesTransactionMarkersThatAreMissingFromResponse() throws Exception {
     TxnMarkerChannel channel = new TxnMarkerChannel(client, loop);
     List<Future<TxnMarkerOutcome>> outcomes =
         List.of(send(channel, 7), send(channel, 3), send(channel, 7), send(channel, 5));
@@ -110,8 +110,7 @@ class TxnInterBrokerChannelsTest {
   }
 
   @Test
-  void skipsVerificationButFailsToAddPartitionsIfCoordinatorLacksAddPartitionsToTxnV4()
-      throws Exception {
+  void skipsTransactionVerificationWhenCoordinatorIsTooOldToSupportIt() throws Exception {
     AddPartitionsToTxnChannel channel = new AddPartitionsToTxnChannel(client, loop);
     Future<ErrorCode> verification = submit(channel, false);
     try (Socket socket = accept()) {
