@@ -35,7 +35,10 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
   /** The file's size and modification time when its checksum was last verified. */
   private String verifiedVersion = "";
 
-  /** Creates the map without touching the file. No other process may write to that file. */
+  /**
+   * Creates a map backed by the given file, without opening the file yet. No other process may
+   * write to that file.
+   */
   public MapDbCopyOnWriteMap(Path file) {
     this.file = file;
     this.temporaryFile = file.resolveSibling(file.getFileName() + ".tmp");
@@ -110,7 +113,10 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
     return (int) checksum.getValue();
   }
 
-  /** A separate class, so that MapDB is loaded only when a file is opened. */
+  /**
+   * Holds all calls to MapDB. It is a separate class, so that the MapDB library is loaded only when
+   * a file is opened.
+   */
   private static final class MapDbFile {
     private static final String MAP_NAME = "entries";
 
@@ -122,7 +128,10 @@ public final class MapDbCopyOnWriteMap implements CopyOnWriteMap {
       use(file, DBMaker.fileDB(file.toFile()), writer);
     }
 
-    /** MapDB reports I/O errors as unchecked exceptions, as IOError, or undeclared. */
+    /**
+     * Opens the MapDB file and runs the action on its map. MapDB's unchecked exceptions and {@link
+     * IOError}s are converted to {@link IOException}.
+     */
     private static void use(Path file, DBMaker.Maker maker, Consumer<Map<String, byte[]>> action)
         throws IOException {
       try (DB db = maker.fileChannelEnable().fileLockDisable().make()) {

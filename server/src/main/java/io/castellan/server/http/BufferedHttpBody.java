@@ -56,7 +56,7 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
     request.receive(body);
   }
 
-  /** Returns the body, or null if the client has disconnected. */
+  /** Returns the buffered HTTP request body, or null if the client has disconnected. */
   public synchronized byte @Nullable [] bytes() {
     return bytes == null ? null : bytes.toByteArray();
   }

@@ -42,7 +42,7 @@ class CheckpointKeyValueStoreTest {
   }
 
   @Test
-  void forEachAndClearAffectOnlyOneMap() {
+  void namedMapsInOneStoreAreIndependent() {
     try (CheckpointKeyValueStore store =
         CheckpointKeyValueStoreFactory.open(directory.resolve("store"))) {
       store.map("m").put(bytes("a"), bytes("1"));
@@ -95,7 +95,7 @@ class CheckpointKeyValueStoreTest {
     Path file = directory.resolve("store");
     byte[] before = commit(file, "1");
     byte[] after = commit(file, "2");
-    // Simulates a kill in the middle of the second commit.
+    // Simulate a process that is killed halfway through the second commit.
     System.arraycopy(before, before.length / 2, after, before.length / 2, before.length / 2);
     Files.write(file, after);
     Files.delete(directory.resolve("store" + MapDbKeyValueStore.COMMIT_MARKER_SUFFIX));
@@ -105,7 +105,7 @@ class CheckpointKeyValueStoreTest {
   }
 
   @Test
-  void failedCommitLeavesNoCommitMarkerFile() {
+  void failedStoreCommitIsNotMarkedAsCompleteOnDisk() {
     Path file = directory.resolve("store");
     try (CheckpointKeyValueStore store = CheckpointKeyValueStoreFactory.open(file)) {
       store.map("m").put(bytes("a"), bytes("1"));

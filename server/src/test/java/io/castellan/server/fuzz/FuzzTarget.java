@@ -23,10 +23,11 @@ public interface FuzzTarget {
   List<byte[]> seeds(Path directory) throws Exception;
 
   /**
-   * Parses one input and checks the result. Anything thrown is a finding.
+   * Parses one input and checks the result. Any exception that is thrown counts as a bug.
    *
    * @param directory a scratch directory, which is emptied after each input
-   * @return true if the parser accepted the input, false if it rejected it in the documented way
+   * @return true if the parser accepted the input, false if it rejected the input in the documented
+   *     way
    */
   boolean fuzz(byte[] input, Path directory) throws Exception;
 
@@ -34,8 +35,8 @@ public interface FuzzTarget {
   int mutations();
 
   /**
-   * Returns the maximum heap that {@link #fuzz} may allocate for an input, including garbage and
-   * checks.
+   * Returns how many bytes {@link #fuzz} may allocate for an input of the given size. This counts
+   * all allocations, including temporary objects and those made by the target's assertions.
    */
   default long allocationLimitBytes(int inputBytes) {
     return (4L << 20) + 1024L * inputBytes;

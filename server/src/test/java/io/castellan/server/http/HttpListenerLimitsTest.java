@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests the limits on connections and on buffered request bodies. */
-@SuppressWarnings("try") // Some sockets are declared only to keep them open.
+// Some sockets are opened in try-with-resources but never used, which would cause a compiler
+// warning.
+@SuppressWarnings("try")
 @Timeout(60)
 class HttpListenerLimitsTest {
   private static final int MAX_CONNECTIONS = 2;

@@ -73,8 +73,9 @@ public final class RecursiveDelete {
       }
       List<String> parents = new ArrayList<>();
       for (String path : level) {
-        // The bulk read omits missing and unreadable znodes. A single read returns null for a
-        // missing znode and throws for an unreadable one.
+        // The bulk stat lookup omits both missing and unreadable znodes. To tell them apart, read
+        // an omitted znode on its own: that returns null if it is missing and throws if it is
+        // unreadable.
         Stat stat = stats.containsKey(path) ? stats.get(path) : zooKeeper.stat(path);
         if (stat == null) {
           paths.remove(path);

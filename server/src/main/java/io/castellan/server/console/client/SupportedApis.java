@@ -9,8 +9,8 @@ public final class SupportedApis {
 
   /** Returns whether any one broker of the cluster lists the API in its ApiVersions response. */
   public static boolean include(KafkaClusterClient kafka, ApiKey api) {
-    // A broker takes a connection's client software from its latest ApiVersions request, so this
-    // one must name the console too.
+    // A broker records the client software name from the latest ApiVersions request on a
+    // connection. This request must therefore carry the console's software name too.
     return kafka
         .sendToAnyBroker(
             KafkaCall.of(

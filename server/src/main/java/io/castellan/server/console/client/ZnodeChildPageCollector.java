@@ -12,7 +12,10 @@ import java.util.function.Predicate;
  * names, and the caller reads them afterwards.
  */
 public final class ZnodeChildPageCollector implements Consumer<String> {
-  /** Numbers such as partition ids come first, by value. Other names follow alphabetically. */
+  /**
+   * The sort order of child znode names. Numeric names, such as partition ids, come first in
+   * numeric order. Other names follow alphabetically.
+   */
   public static final Comparator<String> NAME_ORDER =
       Comparator.comparingInt(ZnodeChildPageCollector::digitsIfNumber)
           .thenComparing(Comparator.naturalOrder());
@@ -24,7 +27,8 @@ public final class ZnodeChildPageCollector implements Consumer<String> {
   private int matches;
 
   /**
-   * Creates a selection that keeps at most {@code limit} child names. The limit must be positive.
+   * Creates a collector that keeps at most {@code limit} names of a znode's children. The limit
+   * must be positive.
    */
   public ZnodeChildPageCollector(Predicate<String> filter, Comparator<String> order, int limit) {
     this.filter = filter;
@@ -61,7 +65,7 @@ public final class ZnodeChildPageCollector implements Consumer<String> {
     return matches;
   }
 
-  /** Returns the selected child names, sorted. */
+  /** Returns the collected names of the znode's children, sorted. */
   public List<String> names() {
     return lastFirst.stream().sorted(order).toList();
   }

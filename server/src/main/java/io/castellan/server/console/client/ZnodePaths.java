@@ -28,7 +28,7 @@ public final class ZnodePaths {
     return Character.isISOControl(c) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
   }
 
-  /** Returns the path of a child. */
+  /** Returns the full path of a child znode, given the parent's path and the child's name. */
   public static String child(String parent, String name) {
     return parent.equals("/") ? "/" + name : parent + "/" + name;
   }

@@ -58,8 +58,8 @@ public final class ZooKeeperClient {
 
   private enum Refusal {
     /**
-     * The console cannot read the znode's ACL, so it cannot rule out that only an {@code ip} entry
-     * allows the write.
+     * Refused because the console cannot read the znode's ACL. The ACL might grant access only to
+     * the console's IP address, and not to the user's.
      */
     ACL_NOT_READABLE,
     GRANTED_TO_OTHER_ADDRESS
@@ -86,7 +86,10 @@ public final class ZooKeeperClient {
     return credentials == null ? null : credentials.principal();
   }
 
-  /** Uses credentials for the user's later requests, if a server accepts them. */
+  /**
+   * Checks the credentials against a ZooKeeper server. If the server accepts them, they are used
+   * for this console user's later requests.
+   */
   public void logIn(ZooKeeperCredentials credentials) {
     try (ZooKeeperSession trial = new ZooKeeperSession(session.cluster(), credentials)) {
       value(trial.<Sync.Response>run((zk, done) -> zk.sync("/", done)), "log in");
@@ -115,7 +118,7 @@ public final class ZooKeeperClient {
     return response == null ? null : response.stat();
   }
 
-  /** Returns the stats of many znodes. */
+  /** Returns the ZooKeeper {@code Stat} of each given znode, by path. */
   public Map<String, Stat> stats(Collection<String> paths) {
     Map<String, Stat> stats = new LinkedHashMap<>();
     this.<Exists.Response>readAll(paths, path -> (zk, done) -> zk.exists(path, false, done))
@@ -128,7 +131,7 @@ public final class ZooKeeperClient {
     return read(path, READ, (zk, done) -> zk.getData(path, false, done));
   }
 
-  /** Returns the data of many small znodes, which may have 16 MiB in total. */
+  /** Returns the data of each given znode. Fails if the data exceeds 16 MiB in total. */
   public Map<String, GetData.Response> getData(Collection<String> paths) {
     AtomicLong totalBytes = new AtomicLong();
     Map<String, GetData.Response> data =
@@ -168,7 +171,10 @@ public final class ZooKeeperClient {
     return stat(path) == null ? List.of() : children(List.of(path)).getOrDefault(path, List.of());
   }
 
-  /** Returns the sorted names of the children of many znodes, about 200,000 names at most. */
+  /**
+   * Returns the sorted child names of each given znode. Fails if there are more than about 200,000
+   * children in total.
+   */
   public Map<String, List<String>> children(Collection<String> paths) {
     int bytesPerString = 64;
     AtomicLong totalBytes = new AtomicLong();
@@ -359,7 +365,10 @@ public final class ZooKeeperClient {
     }
   }
 
-  /** Returns the paths for which a request must not be sent, according to {@link IpAclGuard}. */
+  /**
+   * Checks the znodes' ACLs against the console user's IP address (see {@link IpAclGuard}). Returns
+   * the paths to which access is denied, each with the reason.
+   */
   private Map<String, Refusal> refusals(Collection<String> paths, int permissions) {
     paths.forEach(ZnodePaths::validate);
     Map<String, Refusal> refused = new LinkedHashMap<>();

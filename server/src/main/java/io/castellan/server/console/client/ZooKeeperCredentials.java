@@ -21,9 +21,9 @@ public record ZooKeeperCredentials(Scheme scheme, String user, String password) 
   /** The usual values of {@code DigestAuthenticationProvider.digestAlg}. */
   private static final List<String> DIGEST_ALGORITHMS = List.of("SHA-1", "SHA-256", "SHA3-256");
 
-  /** How the credentials are presented. */
+  /** The ZooKeeper authentication scheme with which the credentials are sent. */
   public enum Scheme {
-    /** An auth packet, as {@code addauth digest} sends it. */
+    /** Digest authentication, as with {@code addauth digest} in zkCli.sh. */
     DIGEST,
     /** A SASL login with DIGEST-MD5. */
     SASL;
@@ -34,7 +34,7 @@ public record ZooKeeperCredentials(Scheme scheme, String user, String password) 
     }
   }
 
-  /** Rejects credentials that cannot be sent. */
+  /** Rejects credentials with an invalid user name, control characters or excessive length. */
   public ZooKeeperCredentials {
     String both = user + password;
     if (user.isEmpty()
@@ -61,7 +61,7 @@ public record ZooKeeperCredentials(Scheme scheme, String user, String password) 
         "The " + HEADER + " header must be \"digest USER:PASSWORD\" or \"sasl USER:PASSWORD\".");
   }
 
-  /** Returns the identity without the password, such as {@code digest:alice}. */
+  /** Returns the ZooKeeper principal as scheme and user name, such as {@code digest:alice}. */
   public String principal() {
     return scheme.aclName() + ":" + user;
   }

@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
  * the servers do not respond, so that it never keeps retrying in the background. Thread-safe.
  */
 public final class ZooKeeperSession implements AutoCloseable {
-  /** The limit on a response. It allows a million children with names of 28 bytes. */
+  /**
+   * The maximum size of a ZooKeeper response. It is enough to list a million children whose names
+   * have 28 bytes each.
+   */
   static final int MAX_RESPONSE_BYTES = 32 << 20;
 
   static final long REQUEST_TIMEOUT_MS = 8_000;
@@ -42,8 +45,9 @@ public final class ZooKeeperSession implements AutoCloseable {
   private static final int MAX_IN_FLIGHT = 100;
 
   /**
-   * A server accepts 60 connections from one address by default ({@code maxClientCnxns}), and the
-   * broker on this machine needs one of them.
+   * The maximum number of ZooKeeper sessions that the console opens. By default a server accepts
+   * only 60 connections from one address ({@code maxClientCnxns}), and the broker on this machine
+   * needs one of them.
    */
   private static final int MAX_OPEN_SESSIONS = 30;
 
@@ -58,21 +62,21 @@ public final class ZooKeeperSession implements AutoCloseable {
   private boolean closed;
 
   /**
-   * The ensemble members from the last successful read. They are used while the ensemble has no
-   * quorum.
+   * The ensemble members as last read from ZooKeeper. This cached list is used while the ensemble
+   * has no quorum.
    */
   private volatile List<ServerLine> knownMembers = List.of();
 
-  /** Starts one asynchronous operation. */
+  /** A function that starts one asynchronous ZooKeeper operation. */
   @FunctionalInterface
   interface Operation<T> {
     void start(ZkClient client, Consumer<ZkOperationResult<T>> callback);
   }
 
   /**
-   * Creates a session that is not connected yet.
+   * Creates a ZooKeeper session that is not connected yet.
    *
-   * @param credentials null for none
+   * @param credentials null for an unauthenticated session
    */
   public ZooKeeperSession(
       ConsoleConnectionContext cluster, @Nullable ZooKeeperCredentials credentials) {
@@ -123,7 +127,10 @@ public final class ZooKeeperSession implements AutoCloseable {
     return credentials;
   }
 
-  /** ZooKeeper cannot remove an identity from a session, so this starts a new one. */
+  /**
+   * Replaces the credentials and closes the current ZooKeeper session. A new session is needed,
+   * because ZooKeeper cannot remove an identity from an existing one.
+   */
   synchronized void setCredentials(@Nullable ZooKeeperCredentials newCredentials) {
     credentials = newCredentials;
     disconnect(client);
@@ -157,7 +164,8 @@ public final class ZooKeeperSession implements AutoCloseable {
       }
       return results;
     } catch (TimeoutException | ExecutionException e) {
-      // Disconnecting also keeps a queued write from being sent after its failure was reported.
+      // Disconnect from ZooKeeper, so that a write that is still queued cannot be sent after the
+      // user was told that it failed.
       disconnect(connected);
       throw ConsoleException.unavailable(
           "ZooKeeper at "
@@ -230,7 +238,10 @@ public final class ZooKeeperSession implements AutoCloseable {
     disconnect(client);
   }
 
-  /** The console sets no watches, and it learns of failures from the results of its operations. */
+  /**
+   * Ignores all ZooKeeper session events. The console sets no watches, and it learns of failures
+   * from the results of its operations.
+   */
   private static final class IgnoredEvents implements ZkSessionEventListener {
     @Override
     public void onConnected(ZkSessionCredentials session) {}

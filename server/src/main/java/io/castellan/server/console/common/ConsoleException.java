@@ -20,22 +20,25 @@ public final class ConsoleException extends RuntimeException {
     return new ConsoleException(400, message);
   }
 
-  /** Returns a failure for missing or wrong credentials. */
+  /** Returns an HTTP 401 exception, for missing or wrong credentials. */
   public static ConsoleException unauthenticated(String message) {
     return new ConsoleException(401, message);
   }
 
-  /** Returns a failure for something that the user is not allowed to do. */
+  /** Returns an HTTP 403 exception, for an operation that the user is not allowed to perform. */
   public static ConsoleException forbidden(String message) {
     return new ConsoleException(403, message);
   }
 
-  /** Returns a failure for something that does not exist. */
+  /** Returns an HTTP 404 exception, for a resource that does not exist. */
   public static ConsoleException notFound(String message) {
     return new ConsoleException(404, message);
   }
 
-  /** Returns a failure for a change that the current state of the cluster does not allow. */
+  /**
+   * Returns an HTTP 409 exception, for a change that the current state of the cluster does not
+   * allow.
+   */
   public static ConsoleException conflict(String message) {
     return new ConsoleException(409, message);
   }

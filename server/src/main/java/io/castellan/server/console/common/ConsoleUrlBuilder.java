@@ -8,7 +8,10 @@ import org.jspecify.annotations.Nullable;
 public final class ConsoleUrlBuilder {
   private ConsoleUrlBuilder() {}
 
-  /** Returns the path that has the given segments, such as {@code /groups/a%2Fb}. */
+  /**
+   * Builds a URL path from the given segments, percent-encoding each one, as in {@code
+   * /groups/a%2Fb}.
+   */
   public static String path(Object... segments) {
     StringBuilder path = new StringBuilder();
     for (Object segment : segments) {

@@ -13,7 +13,10 @@ public interface InProcessServerStatus {
   /** Used when the console runs standalone, with no broker or ZooKeeper server in its process. */
   InProcessServerStatus NONE = new InProcessServerStatus() {};
 
-  /** Returns why the servers cannot serve clients at the moment, or null if they can. */
+  /**
+   * Returns why the broker or ZooKeeper server in this process cannot serve clients at the moment,
+   * or null if they are ready.
+   */
   default @Nullable String reasonNotReady() {
     return null;
   }

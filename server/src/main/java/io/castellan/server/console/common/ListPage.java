@@ -15,7 +15,7 @@ public record ListPage<T>(List<T> items, int page, int pageSize, int total) {
   private static final int MAX_PAGE_SIZE = 1_000;
 
   /**
-   * Returns the requested page of a list, or its last page if it has fewer.
+   * Returns the requested page of a list, or the last page if the page number is too high.
    *
    * @param page null for the first page
    * @param pageSize null for the default

@@ -7,7 +7,7 @@ import java.time.ZoneOffset;
 
 /** Parses the {@code time} parameter with which users select an offset. */
 public final class OffsetTimestampParser {
-  /** The end of the year 9999. */
+  /** The latest accepted timestamp: the end of the year 9999. */
   private static final long MAX_TIME_MS = 253_402_300_799_999L;
 
   private OffsetTimestampParser() {}
@@ -38,7 +38,8 @@ public final class OffsetTimestampParser {
     }
     if (millis < 0 || millis > MAX_TIME_MS) {
       throw ConsoleException.badRequest(
-          "time must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the epoch.");
+          "time must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the"
+              + " epoch.");
     }
     return millis;
   }

@@ -29,12 +29,12 @@ final class ClassicAssignmentParser {
 
   private ClassicAssignmentParser() {}
 
-  /** Returns a consumer's partitions by topic. */
+  /** Parses a consumer's serialized assignment and returns its partitions by topic. */
   static Map<String, List<Integer>> consumerPartitions(Bytes assignment) {
     try {
       WireReader in = new WireReader(assignment.asByteBuf());
-      // Skips the version. Every version of a consumer assignment starts with the fields of version
-      // 0.
+      // Skip the version field. Every version of a consumer assignment starts with the fields of
+      // version 0.
       in.readShort();
       return GroupMember.byTopic(
           CODECS.of(ConsumerProtocol.Assignment.class, 0).read(in).assignedPartitions().stream()
@@ -53,8 +53,8 @@ final class ClassicAssignmentParser {
     try {
       WireReader in = new WireReader(metadata.asByteBuf());
       if (in.readShort() >= 1) {
-        in.readString(); // The worker's URL.
-        in.readLong(); // The worker's offset in the Connect config topic.
+        in.readString(); // Skip the Connect worker's URL.
+        in.readLong(); // Skip the worker's offset in the Connect config topic.
         Bytes previous = in.readBytes();
         if (previous != null) {
           applyConnectAssignment(previous, tasks);
@@ -70,10 +70,10 @@ final class ClassicAssignmentParser {
   private static void applyConnectAssignment(Bytes assignment, Set<String> tasks) {
     WireReader in = new WireReader(assignment.asByteBuf());
     short version = in.readShort();
-    in.readShort(); // The error code.
-    in.readString(); // The leader's member id.
-    in.readString(); // The leader's URL.
-    in.readLong(); // The offset in the config topic.
+    in.readShort(); // Skip the error code field of the Connect assignment.
+    in.readString(); // Skip the member id of the Connect group leader.
+    in.readString(); // Skip the URL of the Connect group leader.
+    in.readLong(); // Skip the offset in the Connect config topic.
     Set<String> assigned = readConnectTasks(in);
     if (version >= 1) {
       tasks.removeAll(readConnectTasks(in));

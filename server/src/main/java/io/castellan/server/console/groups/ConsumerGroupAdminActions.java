@@ -59,8 +59,8 @@ public final class ConsumerGroupAdminActions {
   }
 
   /**
-   * Checks all partitions before the commit. Otherwise the coordinator would reject only the
-   * unknown partition and still commit the other offsets.
+   * Checks that all partitions exist before their offsets are committed. Otherwise the coordinator
+   * would reject only the unknown partition and still commit the other offsets.
    */
   private static void requirePartitionsExist(
       KafkaClusterClient kafka, Set<PartitionId> partitions) {

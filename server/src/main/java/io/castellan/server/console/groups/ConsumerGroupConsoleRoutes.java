@@ -9,7 +9,7 @@ import io.castellan.server.console.web.ConsoleRouteTable;
 public final class ConsumerGroupConsoleRoutes {
   private ConsumerGroupConsoleRoutes() {}
 
-  /** Adds the routes. */
+  /** Registers the console's HTTP routes for consumer groups. */
   public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
     GroupStoreFactory stores = new GroupStoreFactory(cluster);
     ConsoleRouteHandler<GroupList.Search, GroupList> list =
@@ -57,7 +57,8 @@ public final class ConsumerGroupConsoleRoutes {
                     + DisplayFormat.count(input.offsets().size(), "partition"))
         .confirm(
             input ->
-                "The group's consumers will skip records or process them again. The current offsets are not kept.")
+                "The group's consumers will skip records or process them again. The current offsets"
+                    + " are not kept.")
         .thenShow(input -> input.address().url());
     routes
         .action(
@@ -69,7 +70,8 @@ public final class ConsumerGroupConsoleRoutes {
         .describedAs(input -> "Delete " + describe(input))
         .confirm(
             input ->
-                "Its offsets are deleted. Consumers that use this group id later start where auto.offset.reset says.")
+                "Its offsets are deleted. Consumers that use this group id later start where"
+                    + " auto.offset.reset says.")
         .thenShow(input -> "/groups");
   }
 

@@ -15,14 +15,23 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The four Kafka requests that describe groups, converted to one form of result. */
+/**
+ * Builds the describe request for each Kafka group type, and converts the different responses to
+ * one common result type.
+ */
 final class ConsumerGroupDescriber {
   private ConsumerGroupDescriber() {}
 
-  /** What a coordinator responded for one group. The description is empty after an error. */
+  /**
+   * A coordinator's describe response for one group. The description is empty if there was an
+   * error.
+   */
   record Result(String id, short errorCode, GroupDescription description) {}
 
-  /** Returns the request for groups that have the same type and the same coordinator. */
+  /**
+   * Returns one request that describes all the given groups. They must have the same type and the
+   * same coordinator.
+   */
   static KafkaCall<?, List<Result>> of(GroupType type, List<String> ids) {
     return switch (type) {
       case CONSUMER ->

@@ -35,7 +35,7 @@ public record ConsumerGroupUrlParameters(
     ZOOKEEPER
   }
 
-  /** Returns the address of a group. */
+  /** Returns the URL parameters that identify a group in the console. */
   public static ConsumerGroupUrlParameters of(String id, GroupType type) {
     return new ConsumerGroupUrlParameters(
         NEEDS_ESCAPE.matcher(id).matches() ? "~" + id : id,
@@ -49,7 +49,7 @@ public record ConsumerGroupUrlParameters(
         : group;
   }
 
-  /** Returns the group id as it is shown, so that a blank one is visible. */
+  /** Returns the group id for display. A blank id is put in quotes to make it visible. */
   public String displayName() {
     return id().isBlank() ? '"' + id() + '"' : id();
   }
@@ -59,7 +59,7 @@ public record ConsumerGroupUrlParameters(
     return withStorage(ConsoleUrlBuilder.path("groups", group));
   }
 
-  /** Returns the URL of a page or an action below the group's page. */
+  /** Returns the URL of a subpage or action of this group's console page. */
   public String url(String child) {
     return withStorage(ConsoleUrlBuilder.path("groups", group, child));
   }

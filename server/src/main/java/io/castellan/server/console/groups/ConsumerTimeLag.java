@@ -24,16 +24,18 @@ record ConsumerTimeLag(long millis, boolean estimated) {
   private static final int READ_OPERATION = 3;
 
   /**
-   * Returns the time lag of partitions, omitting those for which it cannot be found.
+   * Returns each partition's time lag, which is the age of its next unconsumed record. Partitions
+   * whose time lag cannot be determined are omitted.
    *
-   * @param offsets the offset of the next record, which must be below the end offset
+   * @param offsets each partition's next offset to consume, which must be below its end offset
    */
   static Map<PartitionId, ConsumerTimeLag> fetch(
       KafkaClusterClient kafka, Map<PartitionId, Long> offsets) {
     if (offsets.isEmpty()) {
       return Map.of();
     }
-    // Checking the permission first avoids an entry in the authorizer log for every denied Fetch.
+    // Check Read permission before fetching, because every denied Fetch would add an entry to the
+    // broker's authorizer log.
     List<Metadata.Response.Topic> topics = metadataWithPermissions(kafka, offsets.keySet());
     Map<PartitionId, Integer> leaders = PartitionOffsetLookup.leaders(topics);
     Map<PartitionId, Long> readable = new HashMap<>(offsets);
@@ -81,8 +83,8 @@ record ConsumerTimeLag(long millis, boolean estimated) {
   }
 
   /**
-   * Estimates the time lag of all partitions together. Each round of the binary searches sends one
-   * ListOffsets request to each leader.
+   * Estimates the age of the next unconsumed record in each partition. The binary searches of all
+   * partitions run together: each round sends one ListOffsets request to each leader.
    */
   private static Map<PartitionId, ConsumerTimeLag> estimate(
       KafkaClusterClient kafka,

@@ -26,7 +26,7 @@ record GroupDescription(String state, String assignor, List<GroupMember> members
     return owners;
   }
 
-  /** Returns the topics of which any member has a partition. */
+  /** Returns the topics that have a partition assigned to any member of the group. */
   Stream<String> assignedTopics() {
     return members.stream().flatMap(member -> member.assignment().keySet().stream());
   }

@@ -46,7 +46,10 @@ public record GroupDetails(
     LAG
   }
 
-  /** Which group, and which of its partitions and members, to describe. */
+  /**
+   * The parameters of a request to describe a group: the group id, and which pages of its
+   * partitions and members to return.
+   */
   public record Selection(
       @OpenApiDescription(ConsumerGroupUrlParameters.GROUP_DESCRIPTION) String group,
       @OpenApiDescription(ConsumerGroupUrlParameters.STORAGE_DESCRIPTION)
@@ -57,13 +60,13 @@ public record GroupDetails(
       @Nullable Integer memberPage,
       @Nullable Integer pageSize) {
 
-    /** Returns the address of the group. */
+    /** Returns the URL parameters that identify the group in the console. */
     public ConsumerGroupUrlParameters address() {
       return new ConsumerGroupUrlParameters(group, storage);
     }
   }
 
-  /** A group's progress in one partition. A figure that is unknown is null. */
+  /** A group's committed offset and lag in one partition. Unknown values are null. */
   public record PartitionLag(
       String topic,
       int partition,
@@ -91,7 +94,10 @@ public record GroupDetails(
     }
   }
 
-  /** Returns the partition on this page that has the largest time lag, or null. */
+  /**
+   * Returns the displayed partition whose next unconsumed record is the oldest, or null if no such
+   * age is known.
+   */
   public @Nullable PartitionLag oldestUnconsumed() {
     return partitions.items().stream()
         .filter(partition -> partition.lagMs() != null)
@@ -105,7 +111,8 @@ public record GroupDetails(
     GroupDescription description = snapshot.description();
     Map<PartitionId, Position> offsets = snapshot.offsets();
 
-    // Fetching end offsets after committed offsets keeps a commit from appearing beyond the end.
+    // Fetch the end offsets after the committed offsets. Otherwise a newer committed offset could
+    // appear to be beyond the end of the log.
     Set<String> warnings = new LinkedHashSet<>();
     TopicEndOffsets ends = new TopicEndOffsets(session.kafka(), warnings::add);
     ends.load(

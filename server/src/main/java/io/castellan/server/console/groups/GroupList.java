@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record GroupList(ListPage<GroupSummary> groups, List<String> warnings) {
 
-  /** The order of the list. {@code MEMBERS} and {@code LAG} put the largest first. */
+  /** The sort order of the group list. {@code MEMBERS} and {@code LAG} sort in descending order. */
   public enum SortKey {
     NAME,
     STATE,
@@ -28,7 +28,7 @@ public record GroupList(ListPage<GroupSummary> groups, List<String> warnings) {
     LAG
   }
 
-  /** Which groups to list. */
+  /** The filter, sort and paging parameters of the group list. */
   public record Search(
       @OpenApiDescription("Only the groups that consume this topic, with their lag in it")
           @Nullable String topic,
@@ -41,7 +41,7 @@ public record GroupList(ListPage<GroupSummary> groups, List<String> warnings) {
 
   static GroupList fetch(GroupStoreFactory stores, ConsoleSession session, Search input) {
     if (input.topic() != null) {
-      // Throws unless the user may describe the topic.
+      // Look up the topic only to check access: this throws unless the user may describe it.
       session.kafka().topic(input.topic());
     }
     Set<String> warnings = new LinkedHashSet<>();

@@ -33,7 +33,10 @@ public record GroupMember(
     return lines;
   }
 
-  /** Returns the name that an operator is most likely to recognize. */
+  /**
+   * Returns a display name for the member: its instance id if it has one, otherwise its client id,
+   * otherwise its member id.
+   */
   String shortName() {
     if (instanceId != null) {
       return instanceId;

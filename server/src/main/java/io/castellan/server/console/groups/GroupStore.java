@@ -7,7 +7,10 @@ import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** The place where groups keep their members and offsets, as one user may access it. */
+/**
+ * One console user's access to the members and offsets of groups, which are stored either in Kafka
+ * or in ZooKeeper.
+ */
 interface GroupStore {
 
   /** One group with its members and its offsets. */
@@ -34,7 +37,10 @@ interface GroupStore {
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<String> onFailure);
 
-  /** Returns one group, or throws the reason why it cannot be read completely. */
+  /**
+   * Returns a group with its members and offsets. Throws an exception if any part of the group
+   * cannot be read.
+   */
   Snapshot load(String id);
 
   /** Sets offsets of a group that has no members. */

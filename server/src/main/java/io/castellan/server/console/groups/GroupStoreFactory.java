@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** Opens the {@link GroupStore}s of a user. Thread-safe. */
+/**
+ * Gives a console user access to the groups stored in Kafka or ZooKeeper, through a {@link
+ * GroupStore}. Thread-safe.
+ */
 final class GroupStoreFactory {
   /**
    * How long group listings skip ZooKeeper after a ZooKeeper failure, so that not every page load
@@ -23,7 +26,10 @@ final class GroupStoreFactory {
     this.cluster = cluster;
   }
 
-  /** Returns the store that an address refers to. */
+  /**
+   * Returns the group store, Kafka or ZooKeeper, that holds the group identified by the URL
+   * parameters.
+   */
   GroupStore open(ConsoleSession session, ConsumerGroupUrlParameters address) {
     return address.isInZooKeeper()
         ? new ZooKeeperGroupStore(session.zooKeeper(cluster))

@@ -27,7 +27,7 @@ final class GroupSummarizer {
   private final Map<Row, Map<PartitionId, Position>> buffered = new HashMap<>();
   private int bufferedOffsets;
 
-  /** The figures of one group, as far as they are known. */
+  /** The values collected so far for one group's row in the group list. Unknown values are null. */
   private static final class Row {
     private @Nullable String state;
     private @Nullable Integer members;

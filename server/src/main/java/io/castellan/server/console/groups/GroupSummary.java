@@ -3,7 +3,7 @@ package io.castellan.server.console.groups;
 import io.castellan.server.console.web.OpenApiDescription;
 import org.jspecify.annotations.Nullable;
 
-/** One row of a list of groups. A figure that could not be fetched is null. */
+/** One row of the console's consumer group list. A value that could not be fetched is null. */
 public record GroupSummary(
     String id,
     GroupType type,
@@ -14,7 +14,7 @@ public record GroupSummary(
         @Nullable Integer topics,
     @OpenApiDescription("In records; null if the group has no offsets") @Nullable Long lag) {
 
-  /** Returns the address of the group's page. */
+  /** Returns the URL parameters that identify the group in the console. */
   public ConsumerGroupUrlParameters address() {
     return ConsumerGroupUrlParameters.of(id, type);
   }

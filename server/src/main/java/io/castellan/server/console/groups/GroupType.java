@@ -44,7 +44,7 @@ public enum GroupType {
     };
   }
 
-  /** Returns the name that the pages show. */
+  /** Returns the display name of this group type in the web console. */
   public String label() {
     return label;
   }

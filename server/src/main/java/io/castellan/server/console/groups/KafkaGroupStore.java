@@ -25,7 +25,10 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
-/** The groups that Kafka's group coordinators manage. */
+/**
+ * Accesses the groups that Kafka's group coordinators manage, as opposed to those stored in
+ * ZooKeeper.
+ */
 final class KafkaGroupStore implements GroupStore {
   private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
@@ -144,8 +147,8 @@ final class KafkaGroupStore implements GroupStore {
         return group;
       }
     }
-    // Describe the group to find out whether an ACL hides it. Any broker checks the ACLs, even if
-    // it is not the coordinator.
+    // The group is not listed. Send DescribeGroups to find out whether it is missing or an ACL
+    // hides it. Any broker can check the ACLs, even if it is not the group's coordinator.
     short error =
         kafka
             .sendToAnyBroker(ConsumerGroupDescriber.of(GroupType.CLASSIC, List.of(id)))
@@ -262,7 +265,10 @@ final class KafkaGroupStore implements GroupStore {
         result.errorCode(), result.errorMessage(), "delete group " + group.id());
   }
 
-  /** Recognizes the errors that mean that a member has joined since the group was described. */
+  /**
+   * Throws a "group is still active" error if the error code shows that a member has joined since
+   * the group was found to be empty.
+   */
   private static void rejectIfActive(ListedGroup group, short errorCode, String attempt) {
     ErrorCode error = ErrorCode.forCode(errorCode);
     if (error == ErrorCode.NON_EMPTY_GROUP

@@ -3,7 +3,7 @@ package io.castellan.server.console.groups;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Splits a list, so that each request and each result stays small. */
+/** Splits a list into batches, to limit the size of each request and response. */
 final class ListSplitter {
   private ListSplitter() {}
 

@@ -17,7 +17,10 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** The offsets that a reset would set. Computing them changes nothing. */
+/**
+ * A preview of an offset reset: the offsets that the reset would commit. Computing the preview does
+ * not change the group.
+ */
 public record OffsetResetPreview(
     @OpenApiDescription("The offsets can be set only while this is 0") int members,
     @OpenApiDescription("The topics in which the group has offsets") List<String> topics,
@@ -153,7 +156,9 @@ public record OffsetResetPreview(
     return selected;
   }
 
-  /** Adds to an offset, which is not negative, without overflowing. */
+  /**
+   * Adds {@code shiftBy} to a non-negative offset, capping the result at {@link Long#MAX_VALUE}.
+   */
   private static long shift(long offset, long shiftBy) {
     return offset + Math.min(shiftBy, Long.MAX_VALUE - offset);
   }

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Which offsets of a group to reset, and to what. */
+/**
+ * A request to reset a group's offsets. It selects the partitions and the position to reset them
+ * to.
+ */
 public record OffsetResetRequest(
     @OpenApiDescription(ConsumerGroupUrlParameters.GROUP_DESCRIPTION) String group,
     @OpenApiDescription(ConsumerGroupUrlParameters.STORAGE_DESCRIPTION)
@@ -26,7 +29,7 @@ public record OffsetResetRequest(
         @Nullable String topic,
     @OpenApiDescription("The default is all partitions of the topic") List<Integer> partitions) {
 
-  /** What the offsets are reset to. */
+  /** The position to which a group's offsets are reset. */
   public enum Target {
     EARLIEST,
     LATEST,
@@ -35,7 +38,7 @@ public record OffsetResetRequest(
     SHIFT
   }
 
-  /** Rejects a request that lacks the value for its target. */
+  /** Rejects an incomplete reset request, such as a reset to a time that gives no time. */
   public OffsetResetRequest {
     topic = topic == null || topic.isBlank() ? null : topic.strip();
     if (topic == null && !partitions.isEmpty()) {
@@ -49,7 +52,7 @@ public record OffsetResetRequest(
     }
   }
 
-  /** Returns the address of the group. */
+  /** Returns the URL parameters that identify the group in the console. */
   public ConsumerGroupUrlParameters address() {
     return new ConsumerGroupUrlParameters(group, storage);
   }

@@ -3,15 +3,18 @@ package io.castellan.server.console.groups;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Estimates the age of the record at an offset from lookups of offsets by time, which need only
- * Describe permission.
+ * Estimates the age of the record at an offset without reading the record. It uses ListOffsets
+ * lookups by timestamp, which need only Describe permission.
  *
- * <p>It is a binary search on the logarithm of the age, so a dozen lookups narrow any age to 1 % or
- * one second. The bound holds if timestamps rise with offsets. Otherwise the search may find the
- * age of an earlier record that has a later timestamp.
+ * <p>The estimator does a binary search on the logarithm of the age, so a dozen lookups give an
+ * accuracy of 1 % or one second. This holds if timestamps rise with offsets. Otherwise the result
+ * may be the age of an earlier record that has a later timestamp.
  */
 final class RecordAgeEstimator {
-  /** An upper bound on the ListOffsets lookups of one binary search. No search needs this many. */
+  /**
+   * A safety limit on the number of ListOffsets lookups used to estimate one record's age. A normal
+   * search ends sooner.
+   */
   static final int MAX_LOOKUPS = 16;
 
   private static final double RELATIVE_ERROR = 0.01;
@@ -33,15 +36,19 @@ final class RecordAgeEstimator {
     return maxAgeMs - minAgeMs <= Math.max(ABSOLUTE_ERROR_MS, minAgeMs * RELATIVE_ERROR);
   }
 
-  /** Returns the time to look up next. */
+  /**
+   * Returns the timestamp to look up with ListOffsets in the next step of the search for the
+   * record's age.
+   */
   long nextTimestamp() {
     return nowMs - (long) Math.sqrt((double) Math.max(minAgeMs, ABSOLUTE_ERROR_MS / 2) * maxAgeMs);
   }
 
   /**
-   * Narrows the range of possible ages, given the first record at or after {@link #nextTimestamp}.
+   * Narrows the estimate of the record's age, using the result of a ListOffsets lookup for {@link
+   * #nextTimestamp}.
    *
-   * @param foundOffset negative if there is no such record
+   * @param foundOffset negative if the lookup found no record
    */
   void accept(long foundOffset, long foundTimestampMs) {
     foundTimestamp |= foundOffset >= 0;
@@ -53,7 +60,10 @@ final class RecordAgeEstimator {
     }
   }
 
-  /** Returns the upper bound of the age, or null if the records have no timestamps. */
+  /**
+   * Returns the upper bound of the record's estimated age, or null if the records have no
+   * timestamps.
+   */
   @Nullable Long ageMs() {
     return foundTimestamp ? maxAgeMs : null;
   }

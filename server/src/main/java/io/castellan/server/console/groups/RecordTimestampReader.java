@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Reads the timestamp of the next record at an offset with Fetch, which needs Read permission. */
+/**
+ * Fetches the first record at or after an offset, to get its timestamp. This requires Read
+ * permission on the topic.
+ */
 final class RecordTimestampReader {
   /** Returned instead of a timestamp if only transaction markers follow the requested offset. */
   static final long NO_RECORD = Long.MAX_VALUE;
@@ -45,8 +48,9 @@ final class RecordTimestampReader {
   private record Outcome(PartitionId partition, long timestamp, long nextOffset) {}
 
   /**
-   * Returns the timestamps by partition. It omits the partitions that failed, whose records have no
-   * timestamps, or that did not fit into the bounded number of requests.
+   * Returns the timestamp of the next record in each partition. A partition is omitted if its fetch
+   * failed, if its records have no timestamps, or if no record was found within the allowed number
+   * of Fetch requests.
    */
   static Map<PartitionId, Long> read(
       KafkaClusterClient kafka, Map<PartitionId, Integer> leaders, Map<PartitionId, Long> offsets) {

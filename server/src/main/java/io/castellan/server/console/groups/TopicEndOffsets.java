@@ -30,7 +30,7 @@ final class TopicEndOffsets {
     this.onFailure = onFailure;
   }
 
-  /** Fetches the topics that are not known yet. */
+  /** Fetches the metadata and end offsets of those given topics that are not cached yet. */
   void load(Stream<String> names) {
     List<String> missing = names.distinct().filter(name -> !topics.containsKey(name)).toList();
     if (missing.isEmpty()) {
@@ -46,24 +46,33 @@ final class TopicEndOffsets {
     endOffsets.putAll(ends);
   }
 
-  /** Returns whether a partition of a loaded topic exists and the user may describe it. */
+  /**
+   * Returns whether the partition exists and the user may describe it. Its topic must already be in
+   * this cache.
+   */
   boolean exists(PartitionId id) {
     Metadata.Response.Topic topic = topics.get(id.topic());
     return topic != null && id.partition() >= 0 && id.partition() < topic.partitions().size();
   }
 
-  /** Returns the high watermark of a partition of a loaded topic, or null if it is unknown. */
+  /** Returns the cached high watermark of a partition, or null if it is unknown. */
   @Nullable Long endOffset(PartitionId id) {
     return endOffsets.get(id);
   }
 
-  /** Returns the lag of a position, or null if the position or the end offset is unknown. */
+  /**
+   * Returns a group's lag in a partition, or null if its committed offset or the partition's end
+   * offset is unknown.
+   */
   @Nullable Long lag(PartitionId id, CommittedOffsets.@Nullable Position position) {
     Long end = endOffsets.get(id);
     return end == null || position == null ? null : position.lag(end);
   }
 
-  /** Returns the sum of the lags that are known, or null if none is. */
+  /**
+   * Returns the total consumer lag over the given partitions. Partitions with unknown lag are
+   * skipped; if all are unknown, returns null.
+   */
   @Nullable Long totalLag(Map<PartitionId, CommittedOffsets.Position> positions) {
     return positions.entrySet().stream()
         .map(entry -> lag(entry.getKey(), entry.getValue()))
@@ -72,7 +81,10 @@ final class TopicEndOffsets {
         .orElse(null);
   }
 
-  /** Returns the log start offsets of partitions of the loaded topics. */
+  /**
+   * Fetches the log start offsets of the given partitions, whose topics must already be in this
+   * cache.
+   */
   Map<PartitionId, Long> fetchStartOffsets(Collection<PartitionId> partitions) {
     Map<PartitionId, Long> starts = new HashMap<>();
     search(partitions, PartitionOffsetLookup.EARLIEST)
@@ -81,7 +93,8 @@ final class TopicEndOffsets {
   }
 
   /**
-   * Looks up a time in partitions of the loaded topics; see {@link PartitionOffsetLookup#search}.
+   * Looks up the first offset at or after a timestamp in each given partition; see {@link
+   * PartitionOffsetLookup#search}.
    */
   Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> search(
       Collection<PartitionId> partitions, long timestamp) {

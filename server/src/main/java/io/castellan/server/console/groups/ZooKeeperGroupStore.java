@@ -31,7 +31,10 @@ import java.util.function.Function;
 final class ZooKeeperGroupStore implements GroupStore {
   private static final int GROUPS_PER_BATCH = 50;
 
-  /** Keeps a multi below jute.maxbuffer, which is 1 MiB by default. */
+  /**
+   * The maximum number of writes in one ZooKeeper multi. It keeps the request below jute.maxbuffer,
+   * which is 1 MiB by default.
+   */
   private static final int WRITES_PER_MULTI = 1_000;
 
   private static final int ANY_VERSION = -1;
@@ -75,7 +78,8 @@ final class ZooKeeperGroupStore implements GroupStore {
 
     Map<String, GroupDescription> descriptions = new HashMap<>();
     for (ListedGroup group : groups) {
-      // An owner znode holds a consumer id followed by a hyphen and a thread number.
+      // The owner znode of a partition holds CONSUMER_ID-THREAD_NUMBER. Strip the thread number to
+      // get the consumer id.
       Map<String, List<PartitionId>> owned = new HashMap<>();
       owners
           .getOrDefault(group.id(), Map.of())
@@ -125,7 +129,10 @@ final class ZooKeeperGroupStore implements GroupStore {
     return offsets;
   }
 
-  /** Returns the data of the znodes {@code DIRECTORY/TOPIC/PARTITION}, by group id. */
+  /**
+   * Reads each group's per-partition znodes ({@code DIRECTORY/TOPIC/PARTITION}) and returns their
+   * data by group id. The directory is {@code offsets} or {@code owners}.
+   */
   private Map<String, Map<PartitionId, String>> readPartitions(
       List<ListedGroup> groups, String directory) {
     List<String> topics = childPaths(groups.stream().map(group -> path(group, directory)).toList());
@@ -164,7 +171,8 @@ final class ZooKeeperGroupStore implements GroupStore {
           "Group " + id + " does not exist under " + root + " in ZooKeeper.");
     }
     ListedGroup group = listed(id);
-    // Throws if an ACL denies reading the ids znode, which lists the members.
+    // Read the "ids" znode, which lists the group's members, only to check access: the read throws
+    // if an ACL denies it.
     zooKeeper.getData(path(group, "ids"));
     List<ListedGroup> groups = List.of(group);
     return new Snapshot(

@@ -24,9 +24,9 @@ public record BrokerHealth(
   /** Whether a broker serves clients. */
   public enum Status {
     UP,
-    /** Registered, but it does not respond at its advertised address. */
+    /** The broker is registered, but does not respond at its advertised address. */
     UNREACHABLE,
-    /** Not registered, although replicas are assigned to it. */
+    /** The broker is not registered, although replicas are assigned to it. */
     DOWN
   }
 
@@ -45,9 +45,9 @@ public record BrokerHealth(
   }
 
   /**
-   * Returns the brokers that metadata lists or refers to, sorted by id.
+   * Returns the health of every broker that is registered or holds a replica, sorted by id.
    *
-   * @param logDirs the directories of the brokers that responded
+   * @param logDirs the log directories of the brokers that responded
    * @param failures the reason for each registered broker that did not respond
    */
   static List<BrokerHealth> of(

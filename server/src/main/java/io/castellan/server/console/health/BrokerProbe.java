@@ -13,13 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Checks that each broker responds at its advertised address. The request is DescribeLogDirs for no
- * topics: it is cheap, it reports the disks, and even a refusal shows that the broker is reachable.
+ * Checks that each broker responds at its advertised address, by sending DescribeLogDirs with an
+ * empty topic list. That request is cheap and also reports disk usage. Even an error response shows
+ * that the broker is reachable.
  */
 final class BrokerProbe {
   /**
-   * Longer than the connect timeout, so that a failed connection is reported with its own, more
-   * precise error message.
+   * The timeout for probing a broker. It is longer than the connect timeout, so that a failed
+   * connection is reported with its own, more precise error message.
    */
   static final int TIMEOUT_SECONDS = 4;
 
@@ -51,8 +52,8 @@ final class BrokerProbe {
   }
 
   /**
-   * Applies a timeout that is much shorter than the client's own, so that an unresponsive broker
-   * causes only a short delay.
+   * Adds a short timeout to a broker request, so that an unresponsive broker delays the console
+   * only briefly. The Kafka client's own timeout is much longer.
    */
   static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> request) {
     CompletableFuture<T> limited = request.copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);

@@ -44,7 +44,9 @@ public final class ClusterHealthInspector implements AutoCloseable {
    */
   private volatile boolean mayDescribeCluster;
 
-  /** Creates an inspector. It connects to nothing until the first snapshot. */
+  /**
+   * Creates a cluster health inspector. It opens no connection until the first health check runs.
+   */
   public ClusterHealthInspector(ConsoleConnectionContext cluster, ClusterMetricHistory history) {
     this.cluster = cluster;
     lags = new GroupLagLookup(cluster.config(), history);
@@ -58,7 +60,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
   }
 
   /**
-   * Takes a snapshot.
+   * Runs the health checks and returns a snapshot of the cluster's health.
    *
    * @param kafka the user's client, or null if the console shows only ZooKeeper
    * @throws ConsoleException if Kafka no longer accepts the user's credentials
@@ -82,7 +84,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
     }
   }
 
-  /** Takes a snapshot of what can be checked while no broker responds. */
+  /** Returns a health snapshot for when no broker responds. Checks that need Kafka are skipped. */
   public ClusterHealthSnapshot withoutKafka(String failure) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
     EnumSet<ClusterProblemKind> unknown = EnumSet.complementOf(EnumSet.of(KAFKA_UNREACHABLE));
@@ -148,8 +150,9 @@ public final class ClusterHealthInspector implements AutoCloseable {
   }
 
   /**
-   * In KRaft mode, Apache Kafka's metadata names a random broker as the controller. The active
-   * controller is the leader of the metadata quorum. Castellan's metadata is always accurate.
+   * Returns the id of the active controller. In KRaft mode, Apache Kafka's Metadata response names
+   * a random broker as the controller, so the leader of the metadata quorum is used instead.
+   * Castellan's Metadata response always names the real controller.
    */
   private @Nullable Integer controllerId(
       KafkaClusterClient kafka, Metadata.Response metadata, @Nullable EnsembleHealth ensemble) {

@@ -36,7 +36,10 @@ public record ClusterHealthSnapshot(
       List<HangingTransaction> hangingTransactions,
       @Nullable List<SampledGroupLag> lags) {
 
-    /** Returns the address of a broker that responds, or a placeholder, for a shell command. */
+    /**
+     * Returns a bootstrap server address for use in a suggested shell command. It is the address of
+     * a reachable broker, or the placeholder HOST:PORT.
+     */
     public String bootstrapServer() {
       for (BrokerHealth broker : brokers) {
         String address = broker.address();

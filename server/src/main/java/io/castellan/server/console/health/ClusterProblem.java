@@ -18,11 +18,11 @@ public record ClusterProblem(
     @OpenApiDescription("The first few of the affected resources") List<Link> affected,
     @OpenApiDescription("The number of affected resources that are not listed") int moreAffected) {
 
-  /** How urgent a problem is, most urgent first. */
+  /** The severity of a cluster problem. The constants are ordered from most to least severe. */
   public enum Severity {
-    /** Clients fail, or are about to. */
+    /** Client requests are failing, or are about to fail. */
     CRITICAL,
-    /** Clients are served, but with less redundancy or with a delay. */
+    /** Client requests still succeed, but with reduced redundancy or with a delay. */
     WARNING
   }
 

@@ -129,10 +129,11 @@ public final class ClusterProblemDetector {
   }
 
   /**
-   * Counts as Kafka's metrics do: a partition under its min ISR is also under-replicated, and one
-   * without a leader is neither.
+   * Reports offline, under-min-ISR and under-replicated partitions. As in Kafka's metrics, a
+   * partition under its min ISR also counts as under-replicated, and a leaderless partition counts
+   * only as offline.
    *
-   * @return the brokers whose replicas are missing from partitions that reject writes
+   * @return the brokers whose missing replicas make partitions reject writes
    */
   private Set<Integer> checkPartitions(KafkaState kafka) {
     AffectedPartitions offline = new AffectedPartitions();
@@ -344,7 +345,7 @@ public final class ClusterProblemDetector {
           + brokers.stream().map(String::valueOf).collect(Collectors.joining(", "));
     }
 
-    /** Returns the topics, those with the most affected partitions first. */
+    /** Returns links to the affected topics, sorted by descending number of affected partitions. */
     List<Link> links() {
       return countByTopic.entrySet().stream()
           .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
@@ -353,7 +354,10 @@ public final class ClusterProblemDetector {
     }
   }
 
-  /** Builds a problem. {@link #affects} completes it and adds it to the result. */
+  /**
+   * A builder for one reported cluster problem. Calling {@link #affects} finishes the problem and
+   * adds it to the list of detected problems.
+   */
   private final class Report {
     private final ClusterProblemKind kind;
     private final String subject;

@@ -55,7 +55,10 @@ public record EnsembleHealth(
             .toList());
   }
 
-  /** Lists the voters of a KRaft quorum. Its observers are the brokers. */
+  /**
+   * Builds the health report of a KRaft quorum from its voters. Observers are left out, because
+   * they are the brokers.
+   */
   static EnsembleHealth of(
       DescribeQuorum.Response.Partition quorum, List<DescribeQuorum.Response.Node> nodes) {
     Map<Integer, String> addresses = new HashMap<>();

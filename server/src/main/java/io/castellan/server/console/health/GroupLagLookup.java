@@ -22,11 +22,15 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the groups' lag from the history, limited to the groups and topics a user may describe. */
+/**
+ * Reads consumer group lag from the console's metric history, limited to the groups and topics that
+ * the user may describe.
+ */
 final class GroupLagLookup {
   /**
-   * Lag must grow for this many samples. With fewer, the lag of a healthy group, which rises and
-   * falls with its commits, often looks like growth by chance.
+   * The number of metric samples over which a group's lag must grow before it is reported. A
+   * healthy group's lag rises and falls with its commits, so fewer samples would often show growth
+   * by chance.
    */
   private static final int GROWTH_SAMPLES = 20;
 
@@ -64,7 +68,8 @@ final class GroupLagLookup {
       }
     }
     if (!sample.warnings().isEmpty()) {
-      // The warnings are not shown, because they may name groups that this user may not see.
+      // Report only that the lag sample is incomplete. Its detailed warnings may name groups that
+      // this user is not allowed to see.
       skipped.add(
           new SkippedHealthCheck(
               "The lag of some groups", "The last sample is incomplete.", HIGH_LAG, GROWING_LAG));

@@ -61,9 +61,9 @@ final class HangingTransactionFinder {
   private volatile Result cached = new Result(List.of(), null, false, Long.MIN_VALUE);
 
   /**
-   * Returns the hanging transactions in the topics of the metadata.
+   * Returns the hanging transactions in the topics that {@code metadata} lists.
    *
-   * @param reachable the brokers that have just responded to another request
+   * @param reachable the ids of brokers that are known to respond
    */
   List<HangingTransaction> find(
       KafkaClusterClient kafka,
@@ -72,8 +72,8 @@ final class HangingTransactionFinder {
       List<SkippedHealthCheck> skipped) {
     Result result = cached;
     if (reachable.isEmpty() || reachable.size() < metadata.brokers().size()) {
-      // The search needs every broker, because an unresponsive broker may be the coordinator of an
-      // open transaction.
+      // The search for hanging transactions needs a response from every broker, because an
+      // unresponsive broker may be the coordinator of an open transaction.
       result = new Result(result.found(), "This needs a response from every broker.", true, 0);
     } else if (Clock.SYSTEM.monotonicMs() >= result.expiresAtMs()) {
       result = search(kafka, metadata, reachable);
@@ -166,8 +166,8 @@ final class HangingTransactionFinder {
         }
       }
     } catch (ConsoleException notPermitted) {
-      // Use the default timeout. The user may lack DescribeConfigs permission and still search for
-      // hanging transactions.
+      // The user may lack DescribeConfigs permission. Continue the search for hanging transactions
+      // with the default transaction.max.timeout.ms.
     }
     return DEFAULT_MAX_TIMEOUT_MS;
   }
@@ -217,9 +217,11 @@ final class HangingTransactionFinder {
   }
 
   /**
-   * Returns the candidates that are not part of any coordinator's transaction.
+   * Returns those of the suspected hanging transactions that no transaction coordinator knows
+   * about.
    *
-   * @throws ConsoleException if a coordinator does not respond, so that nothing can be concluded
+   * @throws ConsoleException if a coordinator does not respond, because the result would then be
+   *     unreliable
    */
   private static List<HangingTransaction> unknownToCoordinators(
       KafkaClusterClient kafka, List<Integer> brokers, List<HangingTransaction> candidates) {

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the metadata quorum of a KRaft or KRaft-style cluster. Thread-safe. */
+/**
+ * Queries the state of the metadata quorum with DescribeQuorum, in a cluster that is configured for
+ * KRaft. Thread-safe.
+ */
 final class MetadataQuorumProbe {
   /**
    * How long to wait before sending DescribeQuorum again after a timeout. While the quorum has no
@@ -29,10 +32,11 @@ final class MetadataQuorumProbe {
   private volatile long retryAtMs = Long.MIN_VALUE;
 
   /**
-   * Returns the state of the quorum.
+   * Returns the state of the KRaft metadata quorum.
    *
-   * @param reachable the brokers that have just responded to another request
-   * @throws ConsoleException if the state is not known; with status 501 in ZooKeeper mode
+   * @param reachable the ids of brokers that are known to respond
+   * @throws ConsoleException if the state is not known; its HTTP status is 501 if the cluster runs
+   *     in ZooKeeper mode
    */
   EnsembleHealth describe(KafkaClusterClient kafka, List<Integer> reachable) {
     if (reachable.isEmpty()) {

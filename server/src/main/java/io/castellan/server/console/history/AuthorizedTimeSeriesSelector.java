@@ -16,16 +16,19 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Chooses the series of a chart, and is the one place that applies the viewer's permissions to
- * history. It requires what Kafka requires for the same figure: Describe on a topic for its
- * offsets, on a group and the topic for lag, and on the cluster for sizes and totals.
+ * Selects the time series for a chart. This is the only place where the viewer's permissions are
+ * applied to the metric history.
+ *
+ * <p>It requires the same permissions as Kafka does for the same data. Offsets need Describe on the
+ * topic. Lag needs Describe on the group and the topic. Sizes and totals need Describe on the
+ * cluster.
  */
 final class AuthorizedTimeSeriesSelector {
   private static final int MAX_LINES = 6;
 
   /**
-   * The viewer's Describe permission is checked for at most this many groups, those with the
-   * largest lag.
+   * The maximum number of groups that are considered for a lag chart. Only this many groups with
+   * the largest lag are checked for the viewer's Describe permission.
    */
   private static final int MAX_CANDIDATE_GROUPS = 200;
 

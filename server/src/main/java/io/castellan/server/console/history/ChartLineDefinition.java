@@ -3,13 +3,15 @@ package io.castellan.server.console.history;
 import java.util.function.Predicate;
 
 /**
- * One line of a chart: the sum of stored time series that measure the same topic, broker or group.
+ * One line of a chart. Its values are the sum of stored time series for the same topic, broker or
+ * group.
  *
- * @param key identifies the sum in the result, and has the same subject as the summed series
+ * @param key the key of the summed series in the result; it names the same topic, broker or group
+ *     as the source series
  */
 record ChartLineDefinition(String label, TimeSeriesKey key, Predicate<TimeSeriesKey> sources) {
 
-  /** Selects a single series. */
+  /** Returns a chart line that shows a single time series. */
   static ChartLineDefinition of(String label, TimeSeriesKey key) {
     return new ChartLineDefinition(label, key, key::equals);
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.history;
 
-/** What a chart shows. */
+/** The metric that a console chart displays. */
 public enum ChartedMetric {
   RECORDS_IN(Unit.RECORDS_PER_SECOND, true),
   BYTES_IN(Unit.BYTES_PER_SECOND, true),

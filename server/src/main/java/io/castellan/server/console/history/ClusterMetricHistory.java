@@ -21,12 +21,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Samples the cluster in the background, with the console's own credentials, and keeps the results.
- * Nothing here checks a viewer's permissions. Thread-safe.
+ * Samples the cluster's metrics in the background and stores them. Sampling uses the console's own
+ * credentials, and this class does not check a viewer's permissions. Thread-safe.
  *
- * <p>The event loop only submits each sample to a worker thread. The client, the sampler and the
- * store are created there on first use, so they do not slow the start of the servers. A cluster
- * without topics is not sampled until someone opens the console, so an unused server stays small.
+ * <p>Samples are taken on a worker thread; the event loop only schedules them. The Kafka client,
+ * the sampler and the store are created on that thread on first use, so they do not slow down
+ * server startup. To keep an unused server's memory small, a cluster without topics is not sampled
+ * until someone opens the console.
  */
 public final class ClusterMetricHistory implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClusterMetricHistory.class);
@@ -45,7 +46,10 @@ public final class ClusterMetricHistory implements AutoCloseable {
   private volatile boolean isConsoleOpened;
   private volatile long lastSampleMs;
 
-  /** When a sample was last skipped because the cluster had no topics, or -1. */
+  /**
+   * The last time at which metric sampling was skipped because the cluster had no topics, or -1 if
+   * that has not happened.
+   */
   private volatile long emptyAtMs = -1;
 
   private @Nullable MetricHistoryStore store;
@@ -82,8 +86,8 @@ public final class ClusterMetricHistory implements AutoCloseable {
   }
 
   /**
-   * Takes a sample now if there is none yet. From now on, the cluster is sampled even if it has no
-   * topics.
+   * Called when a user opens the console. Samples the cluster's metrics now if there is no sample
+   * yet. From then on, sampling runs even if the cluster has no topics.
    */
   public void onConsoleOpened() {
     isConsoleOpened = true;
@@ -92,7 +96,10 @@ public final class ClusterMetricHistory implements AutoCloseable {
     }
   }
 
-  /** Adds a listener. While there is one, the cluster is sampled even if history is disabled. */
+  /**
+   * Adds a listener for metric samples. As long as any listener is registered, the cluster is
+   * sampled even if metric history is disabled.
+   */
   public void addListener(MetricSampleListener listener) {
     listeners.add(listener);
   }
@@ -119,7 +126,10 @@ public final class ClusterMetricHistory implements AutoCloseable {
     return latestSample;
   }
 
-  /** Returns the traffic between the last two samples, or null if it is not known. */
+  /**
+   * Returns the cluster's incoming traffic rate between the last two metric samples, or null if it
+   * is not known.
+   */
   public @Nullable Throughput latestThroughput() {
     MetricHistoryStore current = isCurrent() ? store() : null;
     if (current == null) {
@@ -152,7 +162,10 @@ public final class ClusterMetricHistory implements AutoCloseable {
         : "History is off, because the console has no Kafka credentials of its own. Put them in a client properties file, and name it in castellan.console.command.config.";
   }
 
-  /** Returns why recent history may be incomplete, or null. It names no topic or group. */
+  /**
+   * Returns a message that explains why the recent metric history may be incomplete, or null. The
+   * message reveals no topic or group names.
+   */
   @Nullable String reasonIncomplete() {
     String lastFailure = failure;
     if (lastFailure != null) {
@@ -167,7 +180,10 @@ public final class ClusterMetricHistory implements AutoCloseable {
         : null;
   }
 
-  /** Returns the store, or null while the broker may still be preparing its log directories. */
+  /**
+   * Returns the metric history store, or null while the broker may still be preparing its log
+   * directories.
+   */
   synchronized @Nullable MetricHistoryStore store() {
     if (store == null && !closed && cluster.servers().reasonNotReady() == null) {
       store = MetricHistoryStore.open(config);

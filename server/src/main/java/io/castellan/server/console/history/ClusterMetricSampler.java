@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 /** Takes samples of a cluster with the requests of an admin client. Not thread-safe. */
 final class ClusterMetricSampler {
   /**
-   * Limits the memory that the name of a lag series takes, because Kafka allows group ids of up to
-   * 32 KB.
+   * The maximum length of a group id in the key of a lag time series. It bounds memory use, because
+   * Kafka allows group ids of up to 32 KB.
    */
   private static final int MAX_GROUP_ID_LENGTH = 255;
 
@@ -42,10 +42,11 @@ final class ClusterMetricSampler {
       ClusterMetricSample sample, Map<TimeSeriesKey, Float> values, boolean mayDescribeCluster) {}
 
   /**
-   * Creates a sampler.
+   * Creates a sampler of cluster metrics.
    *
-   * @param restricted whether the cluster may deny the client's requests for lack of permission
-   * @param emptyAtMs a recent time at which the cluster had no topics, or -1
+   * @param restricted whether ACLs may deny some of the sampler's requests
+   * @param emptyAtMs a recent time at which the cluster had no topics, or -1 if no such time is
+   *     known
    */
   ClusterMetricSampler(KafkaClusterClient kafka, boolean restricted, long emptyAtMs) {
     this.kafka = kafka;
@@ -84,8 +85,8 @@ final class ClusterMetricSampler {
         total = total.plus(rates.getOrDefault(topic.name(), PartitionTrafficEstimator.Rate.ZERO));
       }
     }
-    // Without Describe permission on the cluster, the user may see only a few of the topics, so the
-    // total rate counts as unknown.
+    // Without Describe permission on the cluster, the console's Kafka user may see only some of the
+    // topics. The cluster-wide traffic rate is then recorded as unknown.
     putRate(values, "", mayDescribeCluster ? total : PartitionTrafficEstimator.Rate.UNKNOWN);
     putLags(values, lags);
     putTopics(values, rates, sizes);
@@ -159,7 +160,10 @@ final class ClusterMetricSampler {
         });
   }
 
-  /** Puts the busiest topics first, so that idle ones are dropped if there are too many. */
+  /**
+   * Adds each topic's metrics to the sample, busiest topics first. If the sample has too many time
+   * series, those of idle topics are then the ones dropped.
+   */
   private static void putTopics(
       Map<TimeSeriesKey, Float> values,
       Map<String, PartitionTrafficEstimator.Rate> rates,
@@ -186,8 +190,8 @@ final class ClusterMetricSampler {
   }
 
   /**
-   * Stores the value even if it is NaN, so that the series keeps its place when the number of
-   * series is limited.
+   * Adds a value to the metric sample even if it is NaN. Its time series then still claims a
+   * column, which matters when the number of series is limited.
    */
   private static void put(Map<TimeSeriesKey, Float> values, TimeSeriesKey key, double value) {
     values.put(key, (float) value);

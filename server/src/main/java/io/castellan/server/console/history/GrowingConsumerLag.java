@@ -7,19 +7,19 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * A group that keeps falling behind in a topic.
+ * A consumer group whose lag in a topic keeps growing.
  *
- * @param fromLag the lowest lag, in records, in the first third of the window
+ * @param fromLag the lowest lag, in records, in the first third of the observed period
  * @param toLag the lag in the latest sample
  */
 public record GrowingConsumerLag(String group, String topic, long fromLag, long toLag) {
 
   /**
-   * Returns the series that grew throughout a window, the largest lag first.
+   * Returns the consumer lags that grew throughout the sampled period, largest first.
    *
-   * <p>The lag of a healthy group rises and falls with every commit. The window is therefore split
-   * into thirds: the lowest lag must rise from each third to the next, and in the last third it
-   * must exceed every lag of the first.
+   * <p>The lag of a healthy group rises and falls with every commit, so the period is split into
+   * thirds. A lag counts as growing if its minimum rises from each third to the next. In addition,
+   * the minimum of the last third must exceed the maximum of the first third.
    */
   static List<GrowingConsumerLag> find(MetricSampleTable lags) {
     int rows = lags.rowCount();

@@ -26,7 +26,10 @@ public record MetricChartData(
   private static final long HOUR_MS = TimeUnit.HOURS.toMillis(1);
   private static final long MINUTE_MS = TimeUnit.MINUTES.toMillis(1);
 
-  /** A range of more than an hour is downsampled to at most about this many points. */
+  /**
+   * The approximate maximum number of points in a chart that covers more than an hour. Such charts
+   * are downsampled.
+   */
   private static final int MAX_POINTS = 400;
 
   /** One line of a chart. */
@@ -89,7 +92,8 @@ public record MetricChartData(
   }
 
   /**
-   * Inserts an empty row between rows that are at least {@code gapMs} apart, to break the lines.
+   * Inserts an empty row between samples that are at least {@code gapMs} apart, so that the chart
+   * shows a gap instead of connecting them.
    */
   static MetricSampleTable withGaps(MetricSampleTable table, long gapMs) {
     MetricSampleTable result = new MetricSampleTable();
@@ -111,7 +115,8 @@ public record MetricChartData(
       List<@Nullable Double> values = new ArrayList<>();
       for (int row = 0; row < table.rowCount(); row++) {
         float value = table.get(row, line.key());
-        // Widening the float directly would turn 0.1 into 0.10000000149.
+        // Convert the float to a double through its string form. A direct cast would turn 0.1 into
+        // 0.10000000149.
         values.add(Float.isNaN(value) ? null : Double.valueOf(Float.toString(value)));
       }
       if (values.stream().anyMatch(Objects::nonNull)) {

@@ -22,7 +22,10 @@ public record MetricChartQuery(
 
   private static final Pattern RANGE = Pattern.compile("([1-9]\\d{0,3})([mhd])");
 
-  /** The longest name that the Kafka protocol can carry, at three bytes per character. */
+  /**
+   * The maximum length of a topic or group name, in characters. At three bytes per character, it
+   * still fits into a Kafka protocol string.
+   */
   private static final int MAX_NAME_LENGTH = Short.MAX_VALUE / 3;
 
   /** Rejects parameters that do not apply to the metric. */

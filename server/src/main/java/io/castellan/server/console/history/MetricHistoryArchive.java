@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
 final class MetricHistoryArchive {
   private static final int SHARDS = 32;
 
-  /** The estimated bytes that an archive entry needs for its key and for the index. */
+  /**
+   * The estimated storage overhead of one metric archive entry, in bytes, for its key and its index
+   * entry.
+   */
   private static final int ENTRY_OVERHEAD_BYTES = 256;
 
   private final CopyOnWriteMap entries;
@@ -61,7 +64,10 @@ final class MetricHistoryArchive {
     this.retentionMs = retentionMs;
   }
 
-  /** Returns the selected series from {@code fromMs} up to, but excluding, {@code toMs}. */
+  /**
+   * Reads the archived time series for the given chart lines, from {@code fromMs} (inclusive) to
+   * {@code toMs} (exclusive).
+   */
   MetricSampleTable read(
       List<ChartLineDefinition> selections, MetricHistoryResolution tier, long fromMs, long toMs)
       throws IOException {
@@ -84,8 +90,9 @@ final class MetricHistoryArchive {
   }
 
   /**
-   * Adds samples to every resolution tier, and drops data that has expired or exceeds the size
-   * limit. Adding the same samples again, as after a crash, changes nothing.
+   * Adds metric samples to the archive at every resolution, and drops data that has expired or
+   * exceeds the size limit. Adding the same samples again, as happens after a crash, changes
+   * nothing.
    *
    * @param samples at least one row. Later calls must not add new samples for the hours that these
    *     rows cover
@@ -132,8 +139,9 @@ final class MetricHistoryArchive {
   }
 
   /**
-   * Returns a block's age as a fraction of its tier's retention. Dropping blocks by this measure
-   * shrinks all tiers proportionally.
+   * Returns the age of a block of archived samples, as a fraction of the retention time of the
+   * block's resolution. Deleting the blocks with the highest fraction first shortens the history of
+   * all resolutions proportionally.
    */
   private double relativeAge(Block block, long nowMs) {
     return (nowMs - block.endMs()) / (double) Math.min(retentionMs, block.tier().maxAgeMs);

@@ -2,14 +2,17 @@ package io.castellan.server.console.history;
 
 import io.castellan.server.console.web.ConsoleRouteTable;
 
-/** The API endpoint that the charts read, and a topic's history page. */
+/**
+ * The console routes for metric history: the API endpoint that supplies chart data, and the page
+ * with a topic's charts.
+ */
 public final class MetricHistoryConsoleRoutes {
   private MetricHistoryConsoleRoutes() {}
 
-  /** The topic whose charts a page shows. */
+  /** The parameters of the console page that shows a topic's metric charts. */
   public record TopicPage(String topic) {}
 
-  /** Adds the routes. */
+  /** Registers the console's HTTP routes for metric history. */
   public static void addTo(ConsoleRouteTable routes, ClusterMetricHistory history) {
     routes.query(
         "/history/{metric}",

@@ -2,19 +2,27 @@ package io.castellan.server.console.history;
 
 import java.time.Duration;
 
-/** A resolution at which history is archived. A coarser tier is kept longer. */
+/**
+ * A time resolution at which metric history is archived. Coarser resolutions are retained longer.
+ */
 enum MetricHistoryResolution {
   RAW(Duration.ofMillis(1), Duration.ofHours(1), Duration.ofHours(6)),
   FIVE_MINUTES(Duration.ofMinutes(5), Duration.ofHours(6), Duration.ofDays(2)),
   HALF_HOUR(Duration.ofMinutes(30), Duration.ofDays(1), Duration.ofMillis(Long.MAX_VALUE));
 
-  /** The time between two downsampled rows. An hour must be a multiple of it. */
+  /** The time between two downsampled metric samples. It must divide an hour evenly. */
   final long stepMs;
 
-  /** The time that one archive entry covers. */
+  /**
+   * The length of the time interval whose samples are stored together in one entry of the metric
+   * archive.
+   */
   final long blockMs;
 
-  /** How long the tier is kept, unless the configured retention is shorter. */
+  /**
+   * How long metric samples are kept at this resolution, unless the configured retention is
+   * shorter.
+   */
   final long maxAgeMs;
 
   MetricHistoryResolution(Duration step, Duration block, Duration maxAge) {

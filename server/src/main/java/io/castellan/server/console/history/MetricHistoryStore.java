@@ -17,12 +17,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stores samples: the recent ones in memory and in a {@link MetricSampleJournal}, the others in a
- * {@link MetricHistoryArchive}. A storage failure is logged and loses only history. One thread
- * appends, and any thread may read.
+ * Stores metric samples. Recent samples are kept in memory and in a {@link MetricSampleJournal};
+ * older ones are in a {@link MetricHistoryArchive}. A storage failure is logged and affects only
+ * the metric history. One thread appends, and any thread may read.
  *
- * <p>Recent samples are archived when an hour begins, but only once there are enough of them. A
- * small cluster therefore does not load MapDB during its first day.
+ * <p>Recent samples are archived at the start of an hour, but only once enough have accumulated. A
+ * small cluster therefore does not load the archive's MapDB library during its first day.
  */
 final class MetricHistoryStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MetricHistoryStore.class);
@@ -55,9 +55,7 @@ final class MetricHistoryStore implements AutoCloseable {
    */
   private static final long ARCHIVE_FILE_OVERHEAD_BYTES = 3 << 20;
 
-  /**
-   * The history does not use this last part of the free disk space, which is left for Kafka's logs.
-   */
+  /** The amount of free disk space that the metric history always leaves for Kafka's logs. */
   private static final long MIN_FREE_DISK_BYTES = 64 << 20;
 
   private final ConsoleMetricHistoryConfig config;
@@ -90,7 +88,10 @@ final class MetricHistoryStore implements AutoCloseable {
     maxSeries = (int) Math.min(MAX_SERIES, MAX_VALUES_PER_HOUR * config.intervalMs() / HOUR_MS);
   }
 
-  /** Opens the store. If its files cannot be used, it keeps history in memory. */
+  /**
+   * Opens the metric history store. If its files cannot be used, the history is kept only in
+   * memory.
+   */
   static MetricHistoryStore open(ConsoleMetricHistoryConfig config) {
     Path directory = config.directory();
     if (directory != null && config.enabled()) {
@@ -112,7 +113,10 @@ final class MetricHistoryStore implements AutoCloseable {
     return new MetricHistoryStore(config, null, null, new MetricSampleTable());
   }
 
-  /** Adds a sample. If it has too many series, those that come first in the map are kept. */
+  /**
+   * Stores one metric sample. If the limit on the number of time series is exceeded, the series
+   * that come first in the map are kept.
+   */
   void append(long timeMs, Map<TimeSeriesKey, Float> values) {
     if (shouldArchiveBefore(timeMs)) {
       archiveRecentSamples(timeMs);
@@ -147,7 +151,9 @@ final class MetricHistoryStore implements AutoCloseable {
       }
     } catch (IOException | RuntimeException e) {
       if (Thread.currentThread().isInterrupted()) {
-        return; // The console is shutting down. The next start finds the samples in the journal.
+        // The console is shutting down. The unarchived samples stay in the journal and are reloaded
+        // at the next start.
+        return;
       }
       log.warn(
           "Failed to archive the console's metric history, so its charts will have a gap dir={} reason=[{}]",
@@ -245,7 +251,7 @@ final class MetricHistoryStore implements AutoCloseable {
         .appendRows(unarchived, latestMs, latestMs + 1);
   }
 
-  /** Returns the matching values of the latest sample. */
+  /** Returns the values in the latest metric sample whose time series keys match the filter. */
   synchronized Map<TimeSeriesKey, Float> latest(Predicate<TimeSeriesKey> filter) {
     Map<TimeSeriesKey, Float> values = new HashMap<>();
     for (TimeSeriesKey key : recent.keys()) {
@@ -257,7 +263,10 @@ final class MetricHistoryStore implements AutoCloseable {
     return values;
   }
 
-  /** Returns all lag series since a time, which may be up to 30 minutes ago. */
+  /**
+   * Returns all consumer lag samples taken since {@code fromMs}, which may be at most 30 minutes
+   * ago.
+   */
   synchronized MetricSampleTable recentLags(long fromMs) {
     return new MetricSampleTable()
         .appendRows(archivedLags, fromMs, Long.MAX_VALUE)
@@ -265,7 +274,10 @@ final class MetricHistoryStore implements AutoCloseable {
         .select(MetricHistoryStore::isLag);
   }
 
-  /** Returns whether the latest sample had more series than the store holds. */
+  /**
+   * Returns whether time series were dropped from the latest sample, because their number exceeded
+   * the store's limit.
+   */
   boolean dropsSeries() {
     return dropsSeries;
   }

@@ -12,16 +12,20 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * An append-only file with the samples that are not archived yet, so that they survive a restart or
- * a kill. Its lock keeps other processes away from the history files. Not thread-safe.
+ * An append-only file that holds the metric samples that are not archived yet, so that they survive
+ * a restart or a crash. Its file lock keeps other processes from using the metric history files.
+ * Not thread-safe.
  *
- * <p>Each sample is a length, a CRC32C and a row of a {@link MetricSampleTable}. The file is never
- * fsynced, because it shares a disk with the logs and losing it costs only history.
+ * <p>Each entry consists of a length, a CRC32C and one row of a {@link MetricSampleTable}. The file
+ * is never fsynced, because it shares a disk with Kafka's logs and only metric history is at risk.
  */
 final class MetricSampleJournal implements AutoCloseable {
   private static final int HEADER_BYTES = 2 * Integer.BYTES;
 
-  /** Exceeds any real row, and keeps a corrupt length from exhausting the heap. */
+  /**
+   * The maximum size of one serialized row of samples. No valid row is this large; the limit keeps
+   * a corrupt length field from exhausting the heap.
+   */
   private static final int MAX_ROW_BYTES = 8 << 20;
 
   private final RandomAccessFile file;
@@ -98,7 +102,7 @@ final class MetricSampleJournal implements AutoCloseable {
     }
   }
 
-  /** Empties the journal, so that it can record a new table of samples. */
+  /** Empties the journal file, so that it can record the next set of metric samples. */
   void clear() throws IOException {
     writtenRows = 0;
     validBytes = 0;

@@ -14,11 +14,12 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * Samples of many series, with one column per series and one row per time. A value takes four
- * bytes, and is NaN if it was not sampled. Not thread-safe.
+ * A table of metric samples, with one column per time series and one row per timestamp. A value
+ * takes four bytes, and is NaN if it was not sampled. Not thread-safe.
  *
- * <p>Columns are only ever appended, and a row is as long as the table was wide when the row was
- * added. The serialized form of a row therefore starts with the columns that are new in it.
+ * <p>Columns are only ever appended. A row has values only for the columns that existed when the
+ * row was added. A serialized row therefore starts with the names of the columns that it
+ * introduces.
  */
 final class MetricSampleTable {
   private final List<TimeSeriesKey> keys = new ArrayList<>();
@@ -64,9 +65,10 @@ final class MetricSampleTable {
   }
 
   /**
-   * Appends a row. New series get a column in the map's order, up to a limit.
+   * Appends a row of samples. Each new time series gets a column, in the iteration order of {@code
+   * values}, until the table has {@code maxColumns} columns.
    *
-   * @return how many values were dropped because of that limit
+   * @return the number of values that were dropped because their series got no column
    */
   int append(long timeMs, Map<TimeSeriesKey, Float> values, int maxColumns) {
     for (TimeSeriesKey key : values.keySet()) {
@@ -87,7 +89,10 @@ final class MetricSampleTable {
     return dropped;
   }
 
-  /** Appends the rows of another table from {@code fromMs} up to, but excluding, {@code toMs}. */
+  /**
+   * Appends the rows of another table whose timestamps are at least {@code fromMs} and less than
+   * {@code toMs}.
+   */
   MetricSampleTable appendRows(MetricSampleTable other, long fromMs, long toMs) {
     int[] targets = other.keys.stream().mapToInt(this::columnOf).toArray();
     for (Row row : other.rows) {
@@ -101,14 +106,15 @@ final class MetricSampleTable {
     return this;
   }
 
-  /** Returns a table with only the matching columns. */
+  /** Returns a table with only those time series whose keys match the filter. */
   MetricSampleTable select(Predicate<TimeSeriesKey> filter) {
     List<TimeSeriesKey> selected = keys.stream().filter(filter).toList();
     return project(selected, selected.stream().map(key -> new int[] {columnOf(key)}).toList());
   }
 
   /**
-   * Returns a table with one column for each selection, which holds the sum of the selected series.
+   * Returns a table with one column per chart line. Each column holds the sum of the time series
+   * that its line selects.
    */
   MetricSampleTable sum(List<ChartLineDefinition> selections) {
     List<int[]> sources = new ArrayList<>();
@@ -174,8 +180,8 @@ final class MetricSampleTable {
   }
 
   /**
-   * Serializes one row. Rows must be read back in order, because a row names only the columns that
-   * it adds.
+   * Serializes one row of metric samples. Each column name is written only with the first row that
+   * uses it, so rows must be read back in order.
    */
   void writeRow(int index, DataOutputStream out) throws IOException {
     Row row = rows.get(index);
@@ -192,7 +198,10 @@ final class MetricSampleTable {
     out.write(values.array());
   }
 
-  /** Appends a row that {@link #writeRow} wrote. The caller has verified its checksum. */
+  /**
+   * Reads a row that {@link #writeRow} serialized, and appends it to this table. The caller must
+   * already have verified the row's checksum.
+   */
   void readRow(DataInputStream in) throws IOException {
     long timeMs = in.readLong();
     int width = in.readInt();

@@ -1,14 +1,14 @@
 package io.castellan.server.console.history;
 
 /**
- * Derives one partition's incoming traffic from its end offset and its size, which are all that a
- * client can see. Not thread-safe.
+ * Estimates one partition's incoming traffic from its end offset and log size, which are all that a
+ * Kafka client can see. Not thread-safe.
  *
- * <p>The bytes are an estimate. They are the growth of the log, or, when retention or compaction
- * has shrunk the log, the new records at the last known size per record.
+ * <p>The byte count is normally the growth of the log size. If retention or compaction has shrunk
+ * the log, it is the number of new records times the last known average record size.
  */
 final class PartitionTrafficEstimator {
-  /** Stands for a size that the brokers did not report. */
+  /** The sentinel value for a log size that the brokers did not report. */
   static final long UNKNOWN_SIZE = -1;
 
   private long timeMs;
@@ -16,7 +16,10 @@ final class PartitionTrafficEstimator {
   private long sizeBytes;
   private double bytesPerRecord;
 
-  /** Traffic per second. The bytes are NaN if the size is not known. */
+  /**
+   * A traffic rate in records and bytes per second. The byte rate is NaN if the log size is not
+   * known.
+   */
   record Rate(double records, double bytes) {
     static final Rate ZERO = new Rate(0, 0);
     static final Rate UNKNOWN = new Rate(Double.NaN, Double.NaN);
@@ -36,7 +39,10 @@ final class PartitionTrafficEstimator {
     return endOffset;
   }
 
-  /** Records the partition's new state, and returns its traffic since the previous one. */
+  /**
+   * Records the partition's current end offset and log size, and returns the incoming traffic rate
+   * since the previous sample.
+   */
   Rate advance(long nowMs, long newEndOffset, long newSizeBytes) {
     double seconds = nowMs > timeMs ? (nowMs - timeMs) / 1000.0 : Double.NaN;
     // The end offset falls after a truncation, or when the topic was deleted and created again.

@@ -8,7 +8,10 @@ package io.castellan.server.console.history;
  */
 record TimeSeriesKey(Measure measure, String subject, String topic) {
 
-  /** What a series measures. The names are stored in the history files. */
+  /**
+   * The quantity that a time series measures. The names of these constants are stored in the metric
+   * history files.
+   */
   enum Measure {
     RECORDS_IN,
     BYTES_IN,
@@ -33,8 +36,9 @@ record TimeSeriesKey(Measure measure, String subject, String topic) {
   }
 
   /**
-   * Downsamples an interval to one value. Health series keep their worst value, so that a short
-   * outage stays visible.
+   * Reduces the samples of one interval to a single value. Most metrics use the mean. Health
+   * metrics, such as offline partitions, use their worst value, so that a short outage stays
+   * visible.
    */
   float downsample(float min, float mean, float max) {
     return switch (measure) {

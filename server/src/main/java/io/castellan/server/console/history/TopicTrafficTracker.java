@@ -12,17 +12,24 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
-/** Turns successive end offsets and sizes into each topic's incoming traffic. Not thread-safe. */
+/**
+ * Estimates each topic's incoming traffic from successive samples of its partitions' end offsets
+ * and log sizes. Not thread-safe.
+ */
 final class TopicTrafficTracker {
   private Map<PartitionId, PartitionTrafficEstimator> partitions = new HashMap<>();
 
-  /** The time of the previous sample, or -1. */
+  /**
+   * The time at which the partitions' end offsets were last sampled, or -1 if there is no such
+   * time.
+   */
   private long previousMs;
 
   /**
-   * Creates a tracker.
+   * Creates a tracker of topic traffic.
    *
-   * @param emptyAtMs a recent time at which the cluster had no topics, or -1
+   * @param emptyAtMs a recent time at which the cluster had no topics, or -1 if no such time is
+   *     known
    */
   TopicTrafficTracker(long emptyAtMs) {
     previousMs = emptyAtMs;
@@ -72,9 +79,9 @@ final class TopicTrafficTracker {
   }
 
   /**
-   * For each partition that is new since the previous sample, looks up its offset at the time of
-   * that sample. Assuming offset 0 would show a traffic spike for an old partition that has only
-   * now become visible.
+   * Starts tracking the partitions that appeared since the previous metric sample, by looking up
+   * their offsets at the time of that sample. Starting from offset 0 would show a false traffic
+   * spike for an old partition that has only now become visible.
    */
   private void trackNewPartitions(
       KafkaClusterClient kafka,
@@ -98,7 +105,10 @@ final class TopicTrafficTracker {
     }
   }
 
-  /** Returns the last known end offset, which an offline partition keeps, or -1. */
+  /**
+   * Returns the partition's last known end offset, even if the partition is now offline. Returns -1
+   * if none is known.
+   */
   long endOffset(PartitionId partition) {
     PartitionTrafficEstimator progress = partitions.get(partition);
     return progress == null ? -1 : progress.endOffset();

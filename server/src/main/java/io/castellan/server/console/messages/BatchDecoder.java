@@ -18,9 +18,9 @@ final class BatchDecoder {
   private final TopicScanBudget budget;
 
   /**
-   * The matches of one batch, in the order of the scan.
+   * The records of one batch that match the search filter, in scan order.
    *
-   * @param complete false if the batch may have further matches after these
+   * @param complete false if the batch may hold further matching records after these
    */
   record Matches(Collection<ScannedRecord> records, boolean complete) {}
 
@@ -31,7 +31,8 @@ final class BatchDecoder {
   }
 
   /**
-   * Returns up to {@code maxRecords} matches with offsets from {@code from} to before {@code to}.
+   * Decodes a batch and returns up to {@code maxRecords} records that match the search filter. Only
+   * offsets from {@code from} (inclusive) to {@code to} (exclusive) are considered.
    */
   Matches decode(FetchedBatch batch, long from, long to, int maxRecords) {
     Collector matches = new Collector(maxRecords);

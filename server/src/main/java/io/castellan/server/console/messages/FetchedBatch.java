@@ -47,7 +47,8 @@ record FetchedBatch(
     long nextOffset = fetchOffset;
     try {
       for (Records entries = new Records().wrap(bytes); entries.next(); ) {
-        // An old message set stores only its last offset.
+        // A message set in an old format (magic 0 or 1) stores only its last offset, so its first
+        // offset must be inferred.
         long firstOffset = nextOffset;
         boolean control = false;
         TransactionStatus transaction = TransactionStatus.NONE;

@@ -56,7 +56,10 @@ public record FormattedKeyOrValue(
         field.isTruncated());
   }
 
-  /** Returns the text, or null if the bytes are not UTF-8 or have unusual control characters. */
+  /**
+   * Decodes a record key or value as text. Returns null if it is not valid UTF-8, or contains
+   * control characters other than tab and line breaks.
+   */
   static @Nullable String decodeText(ScannedRecord.Field field) {
     byte[] bytes = field.bytes();
     for (byte b : bytes) {
@@ -65,7 +68,7 @@ public record FormattedKeyOrValue(
       }
     }
     CharBuffer text = CharBuffer.allocate(bytes.length);
-    // A truncated field may end in the middle of a character.
+    // A truncated key or value may end in the middle of a UTF-8 character, which is not an error.
     boolean endOfInput = !field.isTruncated();
     return StandardCharsets.UTF_8
             .newDecoder()
@@ -75,7 +78,10 @@ public record FormattedKeyOrValue(
         : text.flip().toString();
   }
 
-  /** Returns the text, with a space between bytes if it is hexadecimal. */
+  /**
+   * Returns the key or value for single-line display. Hexadecimal output gets a space between
+   * bytes.
+   */
   public String inline() {
     return format == KeyValueDisplayFormat.HEX
         ? HexFormat.ofDelimiter(" ").formatHex(HexFormat.of().parseHex(text))

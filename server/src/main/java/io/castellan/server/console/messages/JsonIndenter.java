@@ -15,7 +15,10 @@ final class JsonIndenter {
 
   private JsonIndenter() {}
 
-  /** Returns the indented text, or null if it is not JSON or deep nesting makes it far longer. */
+  /**
+   * Returns the JSON text with indentation. Returns null if the text is not JSON, or is nested so
+   * deeply that indenting would make it far longer.
+   */
   static @Nullable String indent(String json) {
     if (!isJson(json)) {
       return null;

@@ -2,13 +2,13 @@ package io.castellan.server.console.messages;
 
 import java.util.Locale;
 
-/** How keys and values are shown. */
+/** The format in which the console displays record keys and values. */
 public enum KeyValueDisplayFormat {
-  /** Text as text, and binary data in hexadecimal. */
+  /** Shows readable data as text, and binary data in hexadecimal. */
   AUTO("Auto"),
   /** UTF-8 text, with a replacement character for each invalid byte. */
   TEXT("Text"),
-  /** Like {@link #AUTO}, with JSON indented. */
+  /** Like {@link #AUTO}, but also pretty-prints JSON. */
   JSON("JSON"),
   /** Two hexadecimal digits for each byte. */
   HEX("Hex");
@@ -19,12 +19,12 @@ public enum KeyValueDisplayFormat {
     this.label = label;
   }
 
-  /** Returns the name that the pages show. */
+  /** Returns the display name of this format in the web console. */
   public String label() {
     return label;
   }
 
-  /** Returns the value of the {@code view} parameter. */
+  /** Returns the value that selects this format in the URL's {@code view} query parameter. */
   public String parameter() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -23,7 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
-/** Fetches batches from the partition leaders, without a wait time. Used by one request only. */
+/**
+ * Fetches record batches from the partition leaders, without waiting for new records. Each instance
+ * serves one console request.
+ */
 final class LeaderRecordBatchFetcher implements RecordBatchSource {
   /** The first Fetch version that has an isolation level. */
   private static final int MIN_VERSION = 4;
@@ -46,13 +49,17 @@ final class LeaderRecordBatchFetcher implements RecordBatchSource {
   private final String topic;
   private final Map<Integer, Integer> leaders = new HashMap<>();
 
-  /** Set after an oversized response, to find the partition that caused it. */
+  /**
+   * Whether to fetch only one partition per request. Set after an oversized Fetch response, to find
+   * the partition that caused it.
+   */
   private boolean onePartitionPerRequest;
 
   /**
-   * One partition of a response, in a form that outlives the network buffer.
+   * One partition's data from a Fetch response, copied so that it stays valid after the network
+   * buffer is released.
    *
-   * @param records null if they were not copied
+   * @param records null if the records were not copied
    * @param oversized the first batch, if it is too large to copy
    */
   private record Copy(
@@ -82,8 +89,8 @@ final class LeaderRecordBatchFetcher implements RecordBatchSource {
         }
       }
     }
-    // Each broker may exceed the requested size by one batch, so the bytes copied from all
-    // responses have a shared limit too.
+    // Each broker's Fetch response may exceed the requested size by one batch. To bound memory,
+    // also limit the total bytes copied from all responses.
     AtomicLong copyAllowance = new AtomicLong(2L * TopicScanBudget.FETCH_BYTES);
     Map<Integer, CompletableFuture<Map<Integer, Copy>>> pending = new HashMap<>();
     byLeader.forEach(
@@ -134,7 +141,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchSource {
         "");
   }
 
-  /** Runs on the event loop. */
+  /** Copies the records out of a Fetch response's network buffer. Runs on the event loop. */
   private Map<Integer, Copy> copy(Fetch.Response response, AtomicLong allowance) {
     KafkaErrorTranslator.check(response.errorCode(), null, "read topic " + topic);
     Map<Integer, Copy> copies = new HashMap<>();

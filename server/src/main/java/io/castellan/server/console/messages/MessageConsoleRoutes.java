@@ -14,10 +14,12 @@ public final class MessageConsoleRoutes {
 
   record TopicName(String topic) {}
 
-  /** What the form for a new record shows. */
+  /**
+   * The data needed to display the form that produces a record: the topic and its partition count.
+   */
   public record ProduceForm(String topic, int partitions) {}
 
-  /** Adds the routes. */
+  /** Registers the console's HTTP routes for reading, producing and exporting records. */
   public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
     TopicReader reader = new TopicReader();
     routes

@@ -12,11 +12,11 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The file formats of an export. Each has one entry for each record. */
+/** The file formats in which the console can export a topic's records. */
 enum MessageExportFormat {
-  /** One JSON object on each line, with binary data in Base64. */
+  /** JSON Lines: one JSON object per record, with binary data in Base64. */
   JSONL,
-  /** RFC 4180, with binary data in hexadecimal. */
+  /** CSV as defined in RFC 4180, with binary data in hexadecimal. */
   CSV;
 
   private static final String CSV_HEADER =
@@ -29,7 +29,10 @@ enum MessageExportFormat {
   private static final Pattern FORMULA_START =
       Pattern.compile("[\\t\\r\\n]|[\\s\\p{Z}\\p{Cf}]*+[=+\\-@＝＋－＠]");
 
-  /** A key or a value as text, and how to get its bytes back. Both are null for a null field. */
+  /**
+   * A record key or value encoded as text, with the name of the encoding. Both are null if the key
+   * or value is null.
+   */
   private record Encoded(@Nullable String text, @Nullable String encoding) {}
 
   /** Returns the header line of an export file, which is empty except for CSV. */
@@ -37,7 +40,7 @@ enum MessageExportFormat {
     return this == CSV ? CSV_HEADER : "";
   }
 
-  /** Returns a record's entry, with its line ending. */
+  /** Formats one record for the export file, including the line ending. */
   String format(ScannedRecord record) {
     Encoded key = encode(record.key());
     Encoded value = encode(record.value());

@@ -5,7 +5,7 @@ import io.castellan.server.console.web.OpenApiDescription;
 import java.util.List;
 import java.util.Objects;
 
-/** The records that one request has found, with the first bytes of each key and value. */
+/** One page of records in the console's message browser. Long keys and values are truncated. */
 public record MessagePage(
     List<DisplayedRecord> messages,
     @OpenApiDescription("The maximum number of records in this response") int limit,

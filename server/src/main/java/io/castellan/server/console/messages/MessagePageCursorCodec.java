@@ -11,10 +11,12 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Converts the position of a scan in each partition to text for a URL, and back. Thread-safe.
+ * Encodes and decodes paging cursors, which record how far a topic scan has read in each partition.
+ * Thread-safe.
  *
- * <p>A cursor lists {@code partition-offset} pairs, such as {@code 0-120.1-98}. A list that is too
- * long for a URL is kept in memory, and the cursor is its digest.
+ * <p>A cursor is URL-safe text that lists {@code partition-offset} pairs, such as {@code
+ * 0-120.1-98}. If that list is too long for a URL, it is kept in memory and its hash is used as the
+ * cursor.
  */
 final class MessagePageCursorCodec {
   private static final int MAX_INLINE_CHARS = 1_500;

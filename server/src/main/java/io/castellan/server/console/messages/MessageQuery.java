@@ -14,7 +14,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Which records of a topic to read. */
+/**
+ * The parameters of a console request that reads records from a topic: the start position, filters
+ * and paging.
+ */
 public record MessageQuery(
     String topic,
     @OpenApiDescription("The default is all partitions") @Nullable Integer partition,
@@ -35,18 +38,21 @@ public record MessageQuery(
 
   private static final int MAX_FILTER_CHARS = 200;
 
-  /** Where reading starts. */
+  /** The position in a topic at which the console starts reading records. */
   public enum Start {
     /** Starts at the end of each partition and reads backward. */
     NEWEST,
     OLDEST,
     OFFSET,
     TIME,
-    /** Like {@link #NEWEST}, but the next page holds the records that are produced afterwards. */
+    /**
+     * Starts at the newest records, like {@link #NEWEST}, but then follows the topic: each later
+     * page holds newly produced records.
+     */
     LIVE
   }
 
-  /** Rejects invalid parameters. */
+  /** Rejects invalid query parameters, such as a negative offset. */
   public MessageQuery {
     if (from == Start.OFFSET && offset == null) {
       throw ConsoleException.badRequest("offset is required to read from an offset.");
@@ -67,7 +73,9 @@ public record MessageQuery(
     }
   }
 
-  /** Returns where reading starts. */
+  /**
+   * Returns the position in the topic at which reading starts. The default is the newest records.
+   */
   public Start start() {
     if (from != null) {
       return from;
@@ -75,19 +83,25 @@ public record MessageQuery(
     return offset != null ? Start.OFFSET : time != null ? Start.TIME : Start.NEWEST;
   }
 
-  /** Returns whether only some records are selected. */
+  /** Returns whether the query filters records by key, value or header. */
   public boolean hasFilter() {
     return key != null || value != null || header != null;
   }
 
-  /** Returns the time as a {@code datetime-local} field expects it, in UTC, or null. */
+  /**
+   * Returns the query's start time in UTC, formatted for an HTML {@code datetime-local} input, or
+   * null if no time is set.
+   */
   public @Nullable String localTime() {
     return time == null
         ? null
         : LocalDateTime.ofInstant(Instant.ofEpochMilli(timeMs()), ZoneOffset.UTC).toString();
   }
 
-  /** Returns a URL with the parameters that select the records, but without a cursor or a limit. */
+  /**
+   * Returns a URL that repeats this record query from the given start position, without the paging
+   * cursor or the limit.
+   */
   public String url(String path, Start start) {
     Map<String, @Nullable Object> parameters = new LinkedHashMap<>();
     parameters.put("partition", partition);

@@ -8,16 +8,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one partition's range forward or backward, and buffers the matching records.
+ * Scans an offset range of one partition, forward or backward, and buffers the records that match
+ * the search filter.
  *
- * <p>Kafka only fetches forward. A backward scan therefore fetches a window of offsets that ends at
- * its position, and decodes the window's batches in reverse. The window shrinks if one fetch does
- * not cover it, and grows if it holds little data, so that compacted gaps are crossed quickly.
+ * <p>Kafka can only fetch forward. A backward scan therefore fetches a window of offsets just
+ * before its current position, and decodes those batches in reverse. The window shrinks if one
+ * fetch does not cover it. It grows if it holds little data, so that gaps left by compaction are
+ * crossed quickly.
  */
 final class PartitionScan {
   private static final int MAX_WINDOW_GROWTH = 16;
 
-  /** Enough for a batch of the default {@code message.max.bytes}. */
+  /**
+   * The maximum fetch size per partition. It fits one batch of the default {@code
+   * message.max.bytes}.
+   */
   private static final int MAX_FETCH_BYTES = (1 << 20) + RecordBatch.LOG_OVERHEAD;
 
   private final PartitionOffsetRange range;
@@ -26,7 +31,10 @@ final class PartitionScan {
   private final BatchDecoder decoder;
   private final Deque<ScannedRecord> buffer = new ArrayDeque<>();
 
-  /** The offsets from {@code from} to before {@code to} have not been decoded yet. */
+  /**
+   * The range of offsets that is still to be decoded: {@code from} is inclusive, and {@code to} is
+   * exclusive.
+   */
   private long from;
 
   private long to;
@@ -34,8 +42,8 @@ final class PartitionScan {
   private long windowOffsets;
 
   /**
-   * The offset at which a fetch last stopped short of the requested offset window. The next window
-   * does not start below this offset.
+   * In a backward scan, the offset at which a fetch last ended before covering the requested offset
+   * range. The next fetch does not start below this offset.
    */
   private long shortFetchEnd;
 
@@ -79,10 +87,10 @@ final class PartitionScan {
   }
 
   /**
-   * Handles the result of {@link #nextRead}.
+   * Handles the result of the fetch that {@link #nextRead} requested.
    *
-   * @param result null if the response had no room for this partition
-   * @return whether the scan advanced or failed
+   * @param result null if the Fetch response reached its size limit before this partition
+   * @return true if the partition's scan made progress or ended with an error
    */
   boolean accept(RecordBatchSource.Read read, RecordBatchSource.@Nullable Result result) {
     if (result == null) {
@@ -101,8 +109,8 @@ final class PartitionScan {
       readForward(read, result.batches());
     }
     maxBuffered = Math.min(options.limit(), 2 * maxBuffered);
-    // Skipping offsets that hold no records does not count as progress, because the next step of
-    // the scan would start again with a small fetch window.
+    // Skipping offsets that hold no records does not count as progress. If the scan stopped here,
+    // the next console request would have to start again with a small offset range per fetch.
     return decodedBatches > decodedBefore || from == to;
   }
 
@@ -147,8 +155,8 @@ final class PartitionScan {
   }
 
   /**
-   * Buffers the batch's matching records. Returns false if the batch may contain further matches
-   * that were not buffered.
+   * Buffers the records of the batch that match the search filter. Returns false if decoding
+   * stopped early, so that the batch may hold more matching records.
    */
   private boolean decode(FetchedBatch batch) {
     BatchDecoder.Matches matches = decoder.decode(batch, from, to, maxBuffered - buffer.size());
@@ -181,7 +189,10 @@ final class PartitionScan {
     return error;
   }
 
-  /** Returns the range that a later scan must read, which includes the buffered records. */
+  /**
+   * Returns the offset range that is left for the next page of results. It includes records that
+   * were fetched but not yet returned.
+   */
   PartitionOffsetRange remaining() {
     long first = hasNext() && !options.newestFirst() ? peek().offset() : from;
     long end = hasNext() && options.newestFirst() ? peek().lastOffset() + 1 : to;

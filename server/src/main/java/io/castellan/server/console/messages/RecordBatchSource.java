@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads record batches from the partitions of one topic. */
 interface RecordBatchSource {
   /**
-   * What to read from one partition.
+   * The fetch parameters for one partition.
    *
    * @param stable whether the offset is below the last stable offset
    */
@@ -22,9 +22,11 @@ interface RecordBatchSource {
   record Result(List<FetchedBatch> batches, @Nullable String error) {}
 
   /**
-   * Reads from several partitions, preferring those that come first.
+   * Fetches from several partitions. If the size limit is reached, partitions earlier in the list
+   * take priority.
    *
-   * @return the results by partition, without those that did not fit and must be requested again
+   * @return the results by partition. Partitions that were cut off by the size limit are omitted
+   *     and must be requested again
    */
   Map<Integer, Result> fetch(List<Read> reads, TopicScanBudget budget);
 }

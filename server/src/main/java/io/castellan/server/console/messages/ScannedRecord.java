@@ -13,11 +13,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A copy of a record, or a range of offsets that cannot be read.
+ * One result of a topic scan: either a copy of a record, or a range of offsets that cannot be read.
  *
  * @param lastOffset the same as {@code offset}, except for an unreadable range
  * @param timestamp milliseconds since the epoch, or -1
- * @param headers the first of the record's {@code headerCount} headers
+ * @param headers the record's headers, possibly truncated to fewer than {@code headerCount}
  * @param problem why the range cannot be read; null for a record
  */
 record ScannedRecord(
@@ -32,19 +32,31 @@ record ScannedRecord(
     int headerCount,
     @Nullable String problem) {
 
-  /** A header takes 2 bytes in a batch but far more on the heap, so a longer list is not parsed. */
+  /**
+   * The maximum number of headers that are parsed per record. A header can take as little as 2
+   * bytes in a batch, but takes far more on the heap.
+   */
   private static final int MAX_HEADERS = 10_000;
 
-  /** An estimate of the heap that a record or a header takes besides its content. */
+  /**
+   * The estimated heap overhead of one scanned record or record header, in addition to its content
+   * bytes.
+   */
   private static final int OVERHEAD_BYTES = 128;
 
-  /** What the records of a batch have in common. */
+  /**
+   * The attributes that all records of a batch share: transaction status, timestamp type and
+   * compression.
+   */
   record BatchAttributes(
       TransactionStatus transaction,
       @Nullable TimestampType timestampType,
       @Nullable Compression compression) {}
 
-  /** The first bytes of a key or a value that is {@code size} bytes long. */
+  /**
+   * A record key or value, possibly truncated. {@code prefix} holds its first bytes, and {@code
+   * size} is its full length.
+   */
   record Field(ByteBuf prefix, int size) {
     static Field copyOf(ByteBuf bytes, int maxBytes) {
       int size = bytes.readableBytes();

@@ -14,7 +14,7 @@ public final class SingleMessageReader {
 
   private SingleMessageReader() {}
 
-  /** Which record to show. */
+  /** Identifies the record to display by topic, partition and offset. */
   public record Selection(
       String topic,
       int partition,

@@ -20,9 +20,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The offsets of a topic's selected partitions at one moment.
+ * The current log start offsets, last stable offsets and high watermarks of the requested
+ * partitions of a topic.
  *
- * @param available the selected partitions whose leaders responded
+ * @param available the requested partitions whose leaders responded
  * @param warnings which partitions are missing, and why
  */
 record TopicOffsets(
@@ -36,7 +37,10 @@ record TopicOffsets(
 
   record Bounds(int partition, long logStartOffset, long lastStableOffset, long highWatermark) {}
 
-  /** Looks up the offsets of one partition, or of all if {@code partition} is null. */
+  /**
+   * Looks up the log start offset, last stable offset and high watermark of one partition, or of
+   * all the topic's partitions if {@code partition} is null.
+   */
   static TopicOffsets fetch(KafkaClusterClient kafka, String name, @Nullable Integer partition) {
     Metadata.Response.Topic all = kafka.topic(name);
     Metadata.Response.Topic selected =

@@ -28,8 +28,8 @@ final class TopicReader {
   private static final int MAX_WAIT_SECONDS = 20;
 
   /**
-   * If a live tail without a filter lags by more than this many offsets, it skips to the newest
-   * records.
+   * When the console follows a topic without a filter and falls behind by more than this many
+   * offsets, it skips to the newest records.
    */
   private static final int MAX_LIVE_BACKLOG = 1_000;
 

@@ -9,16 +9,17 @@ import java.util.PriorityQueue;
 import java.util.TreeMap;
 
 /**
- * One step of reading a topic, limited by a {@code TopicScanBudget}. It merges the partitions by
- * timestamp and keeps the offset order within each partition.
+ * The result of one step of reading a topic. A {@code TopicScanBudget} limits how much one step may
+ * read. Records from different partitions are merged by timestamp, and stay in offset order within
+ * each partition.
  *
- * <p>Merging needs the next matching record of every partition. If the budget runs out first, the
- * step returns the records found so far, and the order across partitions is only approximate. Every
- * step makes progress, and consecutive steps neither skip nor repeat a record.
+ * <p>Merging needs the next matching record of every partition. If the step reaches its limit
+ * before that, it returns the records found so far, in only approximate timestamp order. Every step
+ * makes progress, and consecutive steps neither skip nor repeat a record.
  *
  * @param remaining the offset ranges that the next step must read
  * @param errors why a partition could not be read, by partition
- * @param sawAllPartitions false if the budget ran out before every partition was fetched
+ * @param sawAllPartitions false if the step reached its limit before every partition was fetched
  */
 record TopicScan(
     List<ScannedRecord> records,

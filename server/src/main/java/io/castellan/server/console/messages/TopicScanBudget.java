@@ -4,15 +4,24 @@ import io.castellan.kafka.protocol.record.Expansion;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Limits the time, the bytes and the memory that one request spends on reading records. */
+/**
+ * Limits the time, the scanned bytes and the memory that one console request may use to read
+ * records.
+ */
 final class TopicScanBudget {
-  /** The largest batch that is copied, and the largest record that is decompressed. */
+  /**
+   * The maximum size, in bytes, of a batch that the console copies and of a record that it
+   * decompresses.
+   */
   static final int MAX_RECORD_BYTES = Math.min(Expansion.maxForRequest(0), 32 << 20);
 
   /** The bytes to request from all brokers together in one round of fetches. */
   static final int FETCH_BYTES = 4 << 20;
 
-  /** The limit on fetched plus decompressed bytes, for a request and for a single batch. */
+  /**
+   * The maximum number of bytes that one console request may scan, counting both fetched and
+   * decompressed bytes. The same limit applies to a single batch.
+   */
   static final int MAX_SCANNED_BYTES = 64 << 20;
 
   /** The memory limit for the matching records that one request keeps. */

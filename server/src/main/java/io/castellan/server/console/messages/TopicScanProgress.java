@@ -3,8 +3,8 @@ package io.castellan.server.console.messages;
 import io.castellan.server.console.web.OpenApiDescription;
 
 /**
- * The progress of one request that scans a topic. The counts are offsets, so they include
- * transaction markers and gaps left by compaction.
+ * The progress of one console request that scans a topic. Progress is counted in offsets, not
+ * records, so it includes transaction markers and gaps left by compaction.
  */
 public record TopicScanProgress(
     @OpenApiDescription("The offsets that this request has passed") long scanned,

@@ -59,7 +59,10 @@ public record KafkaClusterSummary(
     return brokers.stream().filter(broker -> broker.status() == BrokerHealth.Status.UP).toList();
   }
 
-  /** Returns the partitions' state in a few words. */
+  /**
+   * Returns a short summary of the cluster's partition health, such as "2 under-replicated" or "all
+   * in sync".
+   */
   public String partitionState() {
     if (offlinePartitions > 0) {
       return DisplayFormat.number(offlinePartitions) + " without a leader";

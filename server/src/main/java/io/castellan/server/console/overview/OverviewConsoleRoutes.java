@@ -31,7 +31,7 @@ public final class OverviewConsoleRoutes {
   }
 
   /**
-   * Adds the routes.
+   * Registers the console's HTTP routes for the cluster overview.
    *
    * @param alerts null if no webhook is configured
    */

@@ -68,7 +68,7 @@ final class TopicAdminActions {
   }
 
   static String delete(ConsoleSession session, TopicConsoleRoutes.TopicName input) {
-    // Version 6 replaced the list of names with a list of names or ids.
+    // DeleteTopics v6 replaced the list of topic names with a list of topic names or ids.
     KafkaCall<?, DeleteTopics.Response> call =
         KafkaCall.byVersion(
             version ->

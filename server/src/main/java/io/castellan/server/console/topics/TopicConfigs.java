@@ -37,7 +37,9 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
     return "Reset " + input.key() + " to its default.";
   }
 
-  /** Returns a warning if changing this key can lose records, and otherwise null. */
+  /**
+   * Returns a warning if changing this topic config key can cause record loss, and otherwise null.
+   */
   static @Nullable String consequencesOfChanging(String key) {
     return switch (key) {
       case "retention.ms", "retention.bytes" ->

@@ -9,17 +9,17 @@ import java.util.List;
 public final class TopicConsoleRoutes {
   private TopicConsoleRoutes() {}
 
-  /** The input of a route that concerns one topic. */
+  /** The parameters of a console request that refers to one topic. */
   public record TopicName(String topic) {}
 
   /**
-   * The limits that the form for a new topic shows.
+   * The data needed to display the form that creates a topic.
    *
-   * @param brokers the number of live brokers
+   * @param brokers the number of live brokers, which limits the replication factor
    */
   public record NewTopicForm(int brokers) {}
 
-  /** Adds the routes. */
+  /** Registers the console's HTTP routes for topics. */
   public static void addTo(ConsoleRouteTable routes) {
     routes
         .query("/topics", "List topics", TopicList.Search.class, TopicList.class, TopicList::fetch)

@@ -36,7 +36,10 @@ public record TopicDetails(
     ListPage<PartitionDetails> partitions,
     List<String> warnings) {
 
-  /** Which topic, and which page of its partitions, to describe. */
+  /**
+   * The parameters of a request to describe a topic: its name, and which page of its partition list
+   * to return.
+   */
   public record Selection(String topic, @Nullable Integer page, @Nullable Integer pageSize) {}
 
   /**

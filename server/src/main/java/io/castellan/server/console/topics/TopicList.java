@@ -39,7 +39,7 @@ public record TopicList(ListPage<TopicSummary> topics, List<String> warnings) {
     HEALTH
   }
 
-  /** Which topics to list. */
+  /** The search, sort and paging parameters of the topic list. */
   public record Search(
       @OpenApiDescription("Text that the name must contain, ignoring case") @Nullable String search,
       @OpenApiDescription("Whether to include internal topics") boolean internal,

@@ -35,13 +35,16 @@ public final class ConsoleAuthenticator implements AutoCloseable {
   private final KafkaClientFactory clients;
   private final List<String> mechanisms;
 
-  /** Shared by all visitors who have not logged in. It has no Kafka client if they must log in. */
+  /**
+   * The console session shared by all visitors who have not logged in. If the console requires a
+   * login, this session has no Kafka client.
+   */
   private final ConsoleSession anonymous;
 
   /**
-   * What a user has entered to log in.
+   * The credentials that a user entered to log in to the console.
    *
-   * @param user empty for a token
+   * @param user the user name; empty when logging in with a token
    * @param secret the password or the token
    */
   record Credentials(String user, String secret) {
@@ -165,7 +168,8 @@ public final class ConsoleAuthenticator implements AutoCloseable {
           return new Credentials(pair[0], pair[1]);
         }
       } catch (IllegalArgumentException notBase64) {
-        // Fall through to the exception below, which covers every malformed header.
+        // Ignore the Base64 error. The exception thrown below reports any malformed Authorization
+        // header.
       }
     }
     throw ConsoleException.unauthenticated("The Authorization header must be Basic or Bearer.");

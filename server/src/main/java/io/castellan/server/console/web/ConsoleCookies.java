@@ -6,8 +6,9 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The console's two cookies: the session id, and the notice that the next page shows after an
- * action. Their names include the port, because browsers share cookies between the ports of a host.
+ * The console's two cookies. One holds the session id. The other carries the result message of an
+ * action to the next page. The cookie names include the port, because browsers share cookies
+ * between all ports of a host.
  */
 final class ConsoleCookies {
   private static final int MAX_NOTICE_CHARS = 300;

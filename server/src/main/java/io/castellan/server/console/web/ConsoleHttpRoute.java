@@ -7,9 +7,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One operation of the console, served both as a page and under {@code /api/v1}.
+ * An HTTP route of the web console, which can be served as an HTML page and as a JSON endpoint
+ * under {@code /api/v1}.
  *
- * @param <I> the record that holds the parameters from the path, the query and the body
+ * @param <I> the Java record that holds the parameters from the path, the query and the body
  */
 public abstract sealed class ConsoleHttpRoute<I extends Record>
     permits ReadOnlyConsoleRoute, MutatingConsoleRoute {
@@ -34,7 +35,10 @@ public abstract sealed class ConsoleHttpRoute<I extends Record>
     return segments;
   }
 
-  /** Returns the values of the path's variables, or null if the path does not match. */
+  /**
+   * Matches a URL path against this route's pattern. Returns the values of the path variables, or
+   * null if the path does not match.
+   */
   @Nullable Map<String, String> match(List<String> decodedSegments) {
     if (decodedSegments.size() != pattern.size()) {
       return null;

@@ -10,7 +10,10 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.json.JsonMapper;
 import java.io.UncheckedIOException;
 
-/** The JSON mapper of the console's API. It writes exactly the components of a record. */
+/**
+ * The JSON mapper of the console's API. It serializes the components of a Java record and no other
+ * properties.
+ */
 public final class ConsoleJsonMapper {
   /**
    * The maximum number of JSON tokens in a request body. It bounds the memory of the parsed tree,

@@ -60,7 +60,10 @@ final class ConsoleLoginPages {
     return ConsoleResponse.redirect(request, LOGIN_PATH).cookie(cookies.clearSessionId());
   }
 
-  /** Accepts only a path on this console, so that a link cannot lead elsewhere after the login. */
+  /**
+   * Returns the URL to redirect to after login. Only a path on this console is accepted, so that a
+   * crafted link cannot redirect the user to another site.
+   */
   private static String localUrl(@Nullable String url) {
     return url != null && url.matches("/(?![/\\\\])[!-~]*") ? url : "/";
   }

@@ -35,17 +35,20 @@ final class ConsoleRequest {
     return http;
   }
 
-  /** Returns the path as it was sent. */
+  /** Returns the request's URL path, without percent-decoding it. */
   String rawPath() {
     return new QueryStringDecoder(http.uri()).rawPath();
   }
 
-  /** Returns whether the client is a program, which expects no HTML. */
+  /** Returns whether the request is for the JSON API or for /metrics, and so expects no HTML. */
   boolean isApi() {
     return rawPath().startsWith("/api/") || rawPath().equals("/metrics");
   }
 
-  /** Returns whether htmx sent the request, so that the response becomes a part of a page. */
+  /**
+   * Returns whether the htmx JavaScript library sent the request. If so, the response is inserted
+   * into the page that is already open.
+   */
   boolean isFromHtmx() {
     return http.header("HX-Request") != null;
   }

@@ -27,7 +27,7 @@ public final class ConsoleRequestDispatcher {
   private final PageRenderer renderer;
   private final ConsoleLoginPages loginPages;
 
-  /** The JSON response to an action. */
+  /** The JSON response to a successful console request that changes something. */
   record ActionResult(String message) {}
 
   /** The JSON response to a request that failed. */

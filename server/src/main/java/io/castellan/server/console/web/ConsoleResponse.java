@@ -7,9 +7,15 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** A response of the console that is being assembled. Every response gets the security headers. */
+/**
+ * An HTTP response of the web console, while it is being built. Security headers, such as
+ * Content-Security-Policy, are added to every response.
+ */
 final class ConsoleResponse {
-  /** Allows only the console's own files: no inline script or style, no other site, no framing. */
+  /**
+   * The Content-Security-Policy header. It allows only the console's own files, and forbids inline
+   * scripts, inline styles and embedding in a frame.
+   */
   private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self';"
           + " connect-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";

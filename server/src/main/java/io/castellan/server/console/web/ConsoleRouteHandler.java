@@ -9,6 +9,6 @@ package io.castellan.server.console.web;
  */
 @FunctionalInterface
 public interface ConsoleRouteHandler<I, O> {
-  /** Handles a request on behalf of the user of a session. */
+  /** Handles an HTTP request on behalf of the console session's user. */
   O handle(ConsoleSession session, I input);
 }

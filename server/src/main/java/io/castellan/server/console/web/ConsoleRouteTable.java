@@ -6,11 +6,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * All routes of the console. It is filled by one thread and only read afterwards.
+ * All HTTP routes of the web console. One thread fills the table, and it is read-only afterwards.
  *
- * <p>A path may have variables, as in {@code /topics/{topic}}. The components of a route's input
- * record take their values, by name, from the path, the query and the body. A component is optional
- * if it is {@code @Nullable}, a boolean, a list or a map.
+ * <p>A path may have variables, as in {@code /topics/{topic}}. Each route receives its parameters
+ * as a Java record, whose fields are filled by name from the path, the query string and the body. A
+ * field is optional if it is {@code @Nullable}, a boolean, a list or a map.
  */
 public final class ConsoleRouteTable {
   private final List<ConsoleHttpRoute<?>> routes = new ArrayList<>();

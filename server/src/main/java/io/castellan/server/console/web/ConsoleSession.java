@@ -44,10 +44,11 @@ public final class ConsoleSession {
   }
 
   /**
-   * Creates a session.
+   * Creates a console session.
    *
-   * @param user the user who logged in, whose client closes with the session; null without a login
-   * @param restricted whether the cluster may deny this user anything
+   * @param user the user who logged in, or null without a login. A logged-in user's Kafka client is
+   *     closed with the session
+   * @param restricted whether ACLs may limit what this user can do
    */
   ConsoleSession(
       @Nullable String user,

@@ -36,7 +36,10 @@ final class ConsoleSessionStore implements AutoCloseable {
     this.clock = clock;
   }
 
-  /** Returns a session that has not expired, and records its use. */
+  /**
+   * Returns the console session with this key and resets its idle timeout. Returns null if the
+   * session is unknown or has expired.
+   */
   @Nullable ConsoleSession find(String key) {
     removeExpired();
     synchronized (this) {
@@ -48,9 +51,10 @@ final class ConsoleSessionStore implements AutoCloseable {
   }
 
   /**
-   * Stores a session, and ends another one if there are too many.
+   * Stores a console session. If that exceeds the session limit, another session is closed.
    *
-   * @return the given session, or the one that another thread has just stored under the same key
+   * @return the given session, or the existing one if another thread has just stored a session
+   *     under the same key
    */
   ConsoleSession add(String key, ConsoleSession session) {
     Entry existing;

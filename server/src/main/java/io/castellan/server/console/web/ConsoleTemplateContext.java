@@ -8,7 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What every template of the console may need besides its own data: the user, the mode and links.
+ * The context that is passed to every HTML template of the console, such as the logged-in user,
+ * whether the console is read-only, and the current URL.
  */
 public final class ConsoleTemplateContext {
   private final ConsoleConfig config;
@@ -60,7 +61,10 @@ public final class ConsoleTemplateContext {
     return session.csrfToken();
   }
 
-  /** Returns the result of the action that led to this page, or null. */
+  /**
+   * Returns the message that reports the result of the user's last action, or null if there is
+   * none.
+   */
   public @Nullable String notice() {
     return notice;
   }

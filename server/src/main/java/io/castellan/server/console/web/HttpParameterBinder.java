@@ -16,19 +16,21 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a route's input record from a request's path variables, query, form fields and JSON body.
+ * Converts an HTTP request's path variables, query, form fields and JSON body to the Java record
+ * that holds a route's parameters.
  *
- * <p>In a query or a form, an empty field counts as absent. A list is a repeated field, or
- * comma-separated if it holds numbers. A map is one field with a {@code key=value} pair on each
- * line. A record, or a list of records, is one field that holds JSON.
+ * <p>In a query or a form, an empty field counts as absent. A list is sent as a repeated field; a
+ * list of numbers may be comma-separated. A map is sent as one field with a {@code key=value} pair
+ * on each line. A nested Java record, or a list of them, is sent as one field that holds JSON.
  */
 final class HttpParameterBinder {
   private HttpParameterBinder() {}
 
   /**
-   * Binds the parameters.
+   * Builds a Java record of the given type from the parameters of an HTTP request.
    *
-   * @param fields the path variables, query parameters and form fields, which take precedence
+   * @param fields the path variables, query parameters and form fields; they take precedence over
+   *     the JSON body
    * @param json the JSON body, or empty
    * @throws ConsoleException naming the parameter that is missing or invalid
    */
@@ -49,14 +51,14 @@ final class HttpParameterBinder {
     try {
       return ConsoleJsonMapper.MAPPER.treeToValue(values, type);
     } catch (JsonProcessingException e) {
-      // The record's constructor has rejected a value.
+      // The constructor of the Java record that holds the request parameters has rejected a value.
       throw e.getCause() instanceof ConsoleException rejection
           ? rejection
           : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
     }
   }
 
-  /** Returns whether a request must supply a value for a record component. */
+  /** Returns whether the HTTP parameter for this Java record component is required. */
   static boolean isRequired(RecordComponent component) {
     Class<?> type = component.getType();
     return !isNullable(component)
@@ -119,7 +121,10 @@ final class HttpParameterBinder {
     }
   }
 
-  /** Checks a value against its type, and fills in the defaults of a record's components. */
+  /**
+   * Checks that a JSON value fits the given Java type. For a Java record, also fills in the
+   * defaults of omitted fields.
+   */
   private static void validate(String name, Type type, JsonNode value) {
     if (type instanceof Class<?> plain) {
       if (plain.isRecord()) {

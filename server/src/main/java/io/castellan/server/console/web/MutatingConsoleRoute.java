@@ -25,8 +25,8 @@ public final class MutatingConsoleRoute<I extends Record> extends ConsoleHttpRou
   }
 
   /**
-   * Sets the text that names the action and its target in the log and in the confirmation, such as
-   * {@code Delete topic orders}. It must not contain secrets or message contents.
+   * Sets the description of this action, such as {@code Delete topic orders}, which appears in the
+   * log and in the confirmation dialog. It must not contain secrets or message contents.
    */
   public MutatingConsoleRoute<I> describedAs(Function<I, String> newDescription) {
     description = newDescription;
@@ -34,22 +34,26 @@ public final class MutatingConsoleRoute<I extends Record> extends ConsoleHttpRou
   }
 
   /**
-   * Makes the pages ask for confirmation first.
+   * Makes the web UI ask the user for confirmation before this action runs.
    *
-   * @param consequences says what will be lost, or returns null if this input is harmless
+   * @param consequences returns a warning about what will be lost, or null if the given input needs
+   *     no confirmation
    */
   public MutatingConsoleRoute<I> confirm(Function<I, @Nullable String> consequences) {
     warning = consequences;
     return this;
   }
 
-  /** Sets the page that the browser shows after the action. */
+  /** Sets the URL to which the browser is redirected after this route's action succeeds. */
   public MutatingConsoleRoute<I> thenShow(Function<I, String> url) {
     redirect = url;
     return this;
   }
 
-  /** Allows the action in read-only mode, because it changes only the user's own session. */
+  /**
+   * Marks this route as changing only the user's own console session, so it is allowed even when
+   * the console is read-only.
+   */
   public MutatingConsoleRoute<I> sessionOnly() {
     changesCluster = false;
     return this;

@@ -9,6 +9,6 @@ import java.lang.annotation.Target;
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface OpenApiDescription {
-  /** Returns the description, as plain text. */
+  /** Returns the plain text that describes the annotated field in the OpenAPI document. */
   String value();
 }

@@ -24,8 +24,8 @@ final class OpenApiDocument {
     root.putArray("servers").addObject().put("url", ConsoleRequest.API_PREFIX);
     ObjectNode schemes = root.putObject("components").putObject("securitySchemes");
     ArrayNode security = root.putArray("security");
-    // The empty entry makes authentication optional, because a cluster without SASL needs no
-    // credentials.
+    // In OpenAPI, an empty security requirement makes authentication optional. A cluster without
+    // SASL needs no credentials.
     security.addObject();
     for (String scheme : List.of("basic", "bearer")) {
       schemes.putObject(scheme).put("type", "http").put("scheme", scheme);

@@ -3,11 +3,11 @@ package io.castellan.server.console.web;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A console route that reads and never changes anything. It is a JSON endpoint, and also a page
- * once it has a template.
+ * A read-only HTTP route of the web console. It serves JSON, and also an HTML page if it is given a
+ * template.
  *
- * @param <O> the record that is written as JSON and passed to the template, or {@link
- *     FileDownloadResponse}
+ * @param <O> the response type: a Java record that is written as JSON and passed to the template,
+ *     or {@link FileDownloadResponse}
  */
 public final class ReadOnlyConsoleRoute<I extends Record, O extends Record>
     extends ConsoleHttpRoute<I> {

@@ -15,7 +15,7 @@ final class StaticAssets {
 
   private static final String OWN_FILES = "/io/castellan/server/console/static/";
 
-  /** The WebJar that contains each third-party file. */
+  /** Maps the name of each third-party script or style sheet to the WebJar that contains it. */
   private static final Map<String, String> WEB_JARS =
       Map.of("htmx.min.js", "htmx.org", "uPlot.iife.min.js", "uplot", "uPlot.min.css", "uplot");
 

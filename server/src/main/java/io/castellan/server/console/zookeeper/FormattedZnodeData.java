@@ -48,13 +48,16 @@ public record FormattedZnodeData(
       this.label = label;
     }
 
-    /** Returns the name to show. */
+    /** Returns the display name of this znode data format. */
     public String label() {
       return label;
     }
   }
 
-  /** Formats data as requested, or in its default format if that does not suit it. */
+  /**
+   * Formats a znode's data in the requested format. If that format does not suit the data, such as
+   * JSON for plain text, the best suitable format is used.
+   */
   public static FormattedZnodeData of(ZnodeData data, @Nullable Format requested) {
     String text = data.text();
     String json = text == null || text.length() > MAX_CHARS ? null : indentedJson(text);

@@ -13,10 +13,10 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 
 /**
- * What the servers of an ensemble respond to one four-letter word.
+ * The responses of an ensemble's servers to one four-letter word.
  *
- * @param byServer the output of each server that ran the command, by client address
- * @param disabled whether no server ran the command because it is not whitelisted
+ * @param byServer the output of each server that ran the command, by the server's client address
+ * @param disabled true if no server ran the command because it is not whitelisted
  * @param warnings which servers are missing from the output, and why
  */
 record FourLetterWordResponses(

@@ -48,7 +48,7 @@ final class KafkaSecretMasker {
     return path.contains(USERS) || path.contains(BROKERS) || path.contains(TOKENS);
   }
 
-  /** Returns the data with its secrets masked, or null if it has none. */
+  /** Returns a znode's data with its secrets masked, or null if the data contains no secrets. */
   static byte @Nullable [] mask(String path, byte[] data) {
     if (data.length == 0 || !mayHoldSecrets(path)) {
       return null;
@@ -82,7 +82,10 @@ final class KafkaSecretMasker {
     }
   }
 
-  /** As in DescribeConfigs, a key of unknown type counts as a secret. */
+  /**
+   * Returns whether the value of a broker config key may be shown. As in DescribeConfigs, an
+   * unknown key is treated as sensitive.
+   */
   private static boolean isPublicBrokerKey(String name) {
     String withoutListener = name.replaceFirst("^listener\\.name\\.[^.]+\\.", "");
     ConfigKey key = ConfigTable.broker().find(withoutListener);

@@ -5,7 +5,10 @@ import io.castellan.server.config.ConsoleZooKeeperConnectionConfig;
 import io.castellan.server.console.client.ZnodePaths;
 import java.util.List;
 
-/** Tells which znodes belong to Kafka, so that changing them comes with a warning. */
+/**
+ * Recognizes the znodes that hold Kafka metadata, so that the console can warn before they are
+ * changed.
+ */
 final class KafkaZnodeDetector {
   private static final List<String> TOP_LEVEL =
       List.of(

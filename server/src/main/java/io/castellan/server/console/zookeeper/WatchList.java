@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
  */
 public record WatchList(
     List<Summary> servers, ListPage<Watch> watches, boolean disabled, List<String> warnings) {
-  /** A server builds the whole output of {@code wchp} before it sends any, delaying its clients. */
+  /**
+   * The maximum number of watches for which the console runs {@code wchp}. A ZooKeeper server
+   * builds that command's whole output before sending it, which delays the server's clients.
+   */
   private static final int MAX_LISTED_WATCHES = 100_000;
 
   private static final Pattern SUMMARY =

@@ -100,8 +100,9 @@ final class ZnodeAdminActions {
 
   static String setAcl(ZooKeeperClient zooKeeper, AclChange change) {
     GetAcl.Response current = ZnodeDetails.existing(change.path(), zooKeeper.getAcl(change.path()));
-    // Masked password hashes are filled in from the ACL that was just read. Use that ACL's version
-    // in place of -1, so that a concurrent ACL change fails this write.
+    // The new ACL may reuse password hashes from the ACL that was just read. So even if the caller
+    // passed version -1 (any version), require the version that was read. A concurrent ACL change
+    // then fails this write.
     int aversion = change.aversion() == -1 ? current.stat().aversion() : change.aversion();
     zooKeeper.setAcl(change.path(), AclEntry.parse(change.acl(), current.acl()), aversion);
     return "Set the ACL of " + change.path() + ".";

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
-/** How znode data is written in a form or in JSON. */
+/** The text encoding of znode data in an HTML form or in the JSON API. */
 public enum ZnodeDataEncoding {
   /** UTF-8 text, stored exactly as it is sent. */
   TEXT,
@@ -17,20 +17,25 @@ public enum ZnodeDataEncoding {
   TEXT_LF,
   /** Text whose line endings are converted to CRLF before it is stored. */
   TEXT_CRLF,
-  /** Two hexadecimal digits per byte. White space is ignored. */
+  /**
+   * Znode data encoded as two hexadecimal digits per byte. White space is ignored when decoding.
+   */
   HEX,
-  /** Base64. White space is ignored. */
+  /** Znode data encoded in Base64. White space is ignored when decoding. */
   BASE64;
 
   private static final int HEX_BYTES_PER_LINE = 16;
 
   /**
-   * The largest data that is shown with spaces between the hex bytes. For larger data, the spaces
-   * could push the submitted form over the request size limit.
+   * The maximum size of znode data that is shown with spaces between its hex bytes. For larger
+   * data, the spaces could push the submitted edit form over the request size limit.
    */
   private static final int MAX_SPACED_HEX_BYTES = 64 << 10;
 
-  /** Returns the text of UTF-8 data without control characters, or null for any other data. */
+  /**
+   * Returns znode data as a string if it is valid UTF-8 with no control characters other than tab
+   * and line breaks. Otherwise returns null.
+   */
   static @Nullable String asText(byte[] data) {
     String text = new String(data, StandardCharsets.UTF_8);
     boolean printable =

@@ -36,7 +36,10 @@ public record ZnodeDetails(
    */
   private static final int MAX_PAGED_CHILDREN = 50_000;
 
-  /** Which znode to show, and which of its children. */
+  /**
+   * The parameters of a request to show a znode: its path, and how to filter, sort and page its
+   * children.
+   */
   public record Selection(
       @OpenApiDescription("The znode; / by default") @Nullable String path,
       @OpenApiDescription("Lists only the children whose name contains this text")

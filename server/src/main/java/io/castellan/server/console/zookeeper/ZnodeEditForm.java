@@ -11,7 +11,10 @@ import io.castellan.server.console.client.ZooKeeperClient;
 public record ZnodeEditForm(
     String path, int version, ZnodeDataEncoding encoding, String data, boolean canBeText) {
 
-  /** Which znode to edit, and whether to edit it as hex even if it is text. */
+  /**
+   * The parameters of the edit page: the znode's path, and whether to show its data as hex even if
+   * the data is text.
+   */
   public record Selection(String path, boolean hex) {}
 
   static ZnodeEditForm fetch(ZooKeeperClient zooKeeper, Selection selection) {

@@ -44,7 +44,10 @@ public record ZnodePage(
     return ConsoleUrlBuilder.withParameter("/zookeeper", "path", path.equals("/") ? null : path);
   }
 
-  /** Returns the paths of the nearest ancestors for the breadcrumb, the outermost first. */
+  /**
+   * Returns the paths of the znode's ancestors for the breadcrumb navigation, from the top down.
+   * Only the nearest 32 are included.
+   */
   public List<String> ancestors() {
     int maxAncestors = 32;
     List<String> ancestors = new ArrayList<>();

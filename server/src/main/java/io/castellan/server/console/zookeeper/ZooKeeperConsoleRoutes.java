@@ -19,16 +19,16 @@ public final class ZooKeeperConsoleRoutes {
   private final ConsoleConnectionContext cluster;
   private final KafkaZnodeDetector kafka;
 
-  /** The input of a route that concerns one znode. */
+  /** The parameters of a console request that refers to one znode. */
   public record ZnodePath(String path) {
-    /** Rejects an invalid path. */
+    /** Rejects an invalid znode path. */
     public ZnodePath {
       ZnodePaths.validate(path);
     }
   }
 
   /**
-   * Who the user is to ZooKeeper.
+   * The console user's ZooKeeper identity.
    *
    * @param principal such as {@code digest:alice}; null without credentials
    */
@@ -59,7 +59,7 @@ public final class ZooKeeperConsoleRoutes {
     this.kafka = new KafkaZnodeDetector(cluster.config());
   }
 
-  /** Adds the routes. */
+  /** Registers the console's HTTP routes for ZooKeeper. */
   public static void addTo(ConsoleRouteTable routes, ConsoleConnectionContext cluster) {
     ZooKeeperConsoleRoutes section = new ZooKeeperConsoleRoutes(routes, cluster);
     section.addZnodeQueries();

@@ -9,7 +9,9 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Which page of the connections, watches or ephemeral znodes to list. */
+/**
+ * The search and paging parameters for listing ZooKeeper connections, watches or ephemeral znodes.
+ */
 public record ZooKeeperListingQuery(
     @OpenApiDescription("Lists only the rows whose path, session id or address contains this text")
         @Nullable String search,

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /** The entity filter of one DescribeClientQuotas request. */
 public final class ClientQuotaEntityFilter {
-  /** The entity type of a user principal. */
+  /** The client quota entity type for a user principal. */
   public static final String USER = "user";
 
-  /** The entity type of a client ID. */
+  /** The client quota entity type for a client ID. */
   public static final String CLIENT = "client-id";
 
-  /** The entity type of an IP address. */
+  /** The client quota entity type for an IP address. */
   public static final String IP = "ip";
 
   private static final byte EXACT = 0;

@@ -15,7 +15,7 @@ public final class QuotaConfigPaths {
   private static final String USERS = "users/";
   private static final String CLIENTS = "clients/";
 
-  /** The path prefix of IP address and host entities. */
+  /** The config path prefix for quotas that apply to an IP address or host name. */
   public static final String IPS = "ips/";
 
   private static final String USER_CLIENTS_SEGMENT = "/clients/";

@@ -151,7 +151,7 @@ public record ValidatedNewTopic(
     }
   }
 
-  /** Formats the assignment the way Apache Kafka's Scala collections print it. */
+  /** Formats a replica assignment like a Scala map, as Apache Kafka does in its error messages. */
   private static String formatAssignments(Map<Integer, List<Integer>> assignments) {
     StringBuilder text = new StringBuilder("HashMap(");
     String separator = "";

@@ -78,7 +78,10 @@ final class BrokerMetricsPublisher implements MetricsSource {
     state = newState;
   }
 
-  /** Starts the exporters, which report only the process's metrics until {@link #addComponents}. */
+  /**
+   * Starts exporting metrics over JMX and, if configured, HTTP. Only process-level metrics are
+   * reported until {@link #addComponents} is called.
+   */
   void start(NettyTransport transport) throws IOException {
     registry.declareLazily(unused -> declareProcessMetrics());
     if (endpointAddress != null) {
@@ -123,7 +126,8 @@ final class BrokerMetricsPublisher implements MetricsSource {
 
   @Override
   public CompletableFuture<MetricsSnapshot> read() {
-    // The caller may be an event loop, and the first read has to run the declarations.
+    // Read the metrics on a worker thread. The caller may be an event loop, which must not block,
+    // and the first read also has to register all lazily declared metrics.
     Executor worker = BlockingTaskThreadPools.cpu();
     return CompletableFuture.supplyAsync(registry::refresh, worker)
         .thenCompose(

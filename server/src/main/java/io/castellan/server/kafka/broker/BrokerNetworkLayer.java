@@ -171,8 +171,8 @@ final class BrokerNetworkLayer implements AutoCloseable {
     context.metrics().declareMetrics(registry);
     context.produceLimiter().declareMetrics(registry);
     ClientQuotaMetrics.declare(registry, quotas);
-    // Apache Kafka has separate network and request handler threads; here the event loops do both
-    // jobs.
+    // Apache Kafka reports idle time separately for network threads and request handler threads.
+    // Here the event loops do both jobs, so both metrics measure the event loops.
     ThreadIdleTimeMeter idle = new ThreadIdleTimeMeter(eventLoops.threadIds(), startNanos);
     registry.timeShare(
         new MBeanType("kafka.server", "KafkaRequestHandlerPool")

@@ -98,7 +98,7 @@ final class BrokerResourceManager implements AutoCloseable {
     return add(lanes);
   }
 
-  /** Starts a pool of lanes that own no state and may block on disk I/O. */
+  /** Starts a thread pool for stateless tasks that may block on disk I/O. */
   Executor startBlockingPool(String name, int maxThreads) {
     int cores = Runtime.getRuntime().availableProcessors();
     return new SharedQueueExecutor(startLanes(name, Math.max(2, Math.min(maxThreads, cores / 2))));

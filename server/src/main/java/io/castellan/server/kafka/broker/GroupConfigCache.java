@@ -31,9 +31,9 @@ final class GroupConfigCache<R> {
   private record Defaults<R>(Settings source, R config) {}
 
   /**
-   * The parsed config of a group with overrides.
+   * The parsed config of a group that overrides some of the broker's defaults.
    *
-   * @param source the group's overrides
+   * @param source the group's config overrides
    * @param brokerSettings the broker config that supplied the defaults
    */
   private record GroupEntry<R>(Map<String, String> source, Settings brokerSettings, R config) {}

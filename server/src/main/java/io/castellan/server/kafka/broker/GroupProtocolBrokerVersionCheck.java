@@ -69,8 +69,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
   private final PerBrokerClientCache<BrokerClient> clients;
 
   /**
-   * Maps the ID of each other live broker to the broker epoch that it had when it was last sent an
-   * ApiVersions probe.
+   * For each other live broker, the broker epoch for which it was last sent an ApiVersions request.
    */
   private final Map<Integer, Long> probedEpochs = new HashMap<>();
 
@@ -81,7 +80,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
    */
   private final Map<Integer, Boolean> compatible = new ConcurrentHashMap<>();
 
-  /** Live brokers whose probe failed. */
+  /** The live brokers whose ApiVersions request failed. */
   private final Set<Integer> unreachable = new HashSet<>();
 
   /** Live brokers that do not support share groups. */
@@ -93,7 +92,7 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
   private boolean started;
 
   /**
-   * The brokers that the last log message named as preventing the use of the new group protocols.
+   * The brokers that were last logged as blocking the consumer, share and streams group protocols.
    */
   private Set<Integer> loggedBlockers = Set.of();
 
@@ -251,10 +250,14 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
     loggedBlockers = blockers;
     if (blockers.isEmpty()) {
       log.info(
-          "New groups can now use the consumer (KIP-848), share and streams protocols, because no broker that may be older than Kafka 3.4 remains");
+          "New groups can now use the consumer (KIP-848), share and streams protocols, because no"
+              + " broker that may be older than Kafka 3.4 remains");
     } else {
       log.warn(
-          "New groups cannot use the consumer (KIP-848), share or streams protocol, because the listed brokers may be older than Kafka 3.4 and would lose committed offsets when loading such groups from {}. Upgrade these brokers, or start them if they are down. brokers={}",
+          "New groups cannot use the consumer (KIP-848), share or streams protocol, because the"
+              + " listed brokers may be older than Kafka 3.4 and would lose committed offsets when"
+              + " loading such groups from {}. Upgrade these brokers, or start them if they are"
+              + " down. brokers={}",
           ConsumerOffsetsTopic.NAME,
           blockers);
     }
@@ -269,7 +272,9 @@ final class GroupProtocolBrokerVersionCheck implements AutoCloseable {
         && !loggedWithoutShareSupport.containsAll(withoutShareSupport)) {
       loggedWithoutShareSupport = new TreeSet<>(withoutShareSupport);
       log.warn(
-          "Some brokers do not support share groups, so share consumers cannot read a partition if one of these brokers leads it or leads the {} partition with its state. Replace these brokers or move leadership off them. brokers={}",
+          "Some brokers do not support share groups, so share consumers cannot read a partition if"
+              + " one of these brokers leads it or leads the {} partition with its state. Replace"
+              + " these brokers or move leadership off them. brokers={}",
           ShareGroupStateTopic.NAME,
           loggedWithoutShareSupport);
     }

@@ -56,7 +56,7 @@ final class HangingTransactionDetector {
     lane.execute(() -> lane.schedule(CHECK_MS, this::check));
   }
 
-  /** Declares the number of partitions with a hanging transaction. */
+  /** Registers the gauge that counts partitions with a hanging transaction. */
   void declareMetrics(MetricRegistry registry) {
     registry.gauge(
         new MBeanType("kafka.server", "ReplicaManager")

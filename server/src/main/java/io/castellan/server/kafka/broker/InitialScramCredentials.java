@@ -40,7 +40,10 @@ final class InitialScramCredentials {
     }
   }
 
-  /** Returns false if another broker changed the user's config at the same time. */
+  /**
+   * Tries to store a user's SCRAM credentials in ZooKeeper. Returns false if another broker changed
+   * the user's config at the same time.
+   */
   private static boolean tryStore(String user, String password, ZkEntityConfigAdmin admin)
       throws Exception {
     String path = "users/" + ConfigEntityNameSanitizer.sanitize(user);

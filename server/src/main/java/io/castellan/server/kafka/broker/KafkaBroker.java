@@ -104,7 +104,8 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   /**
-   * Starts a broker that may belong to a cluster with a KRaft-style config.
+   * Starts a broker, either in ZooKeeper mode or in a cluster that is configured with KRaft's
+   * settings.
    *
    * @param quorum the source of DescribeQuorum responses, or null in ZooKeeper mode
    */
@@ -300,8 +301,8 @@ public final class KafkaBroker implements AutoCloseable {
             runtime.maintenanceLane().execute(onAllLogDirsFailed);
           }
         });
-    // Fail startup if the last directory went offline during recovery, before the callback above
-    // was registered.
+    // Fail startup if all log directories went offline during log recovery, before the callback
+    // above was registered.
     directories.checkOnline();
   }
 

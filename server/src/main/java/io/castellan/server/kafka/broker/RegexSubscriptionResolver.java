@@ -153,8 +153,8 @@ final class RegexSubscriptionResolver implements TopicRegexResolver {
       }
       regex = regexes.next();
       matching = new ArrayList<>();
-      // The pattern is null if another broker accepted an expression that this broker considers
-      // invalid.
+      // compile() returns null for an invalid regex. That can happen here if another broker
+      // accepted a subscription that this broker would reject.
       pattern = CostLimitedRegex.compile(regex);
       nextTopicIndex = 0;
       return true;

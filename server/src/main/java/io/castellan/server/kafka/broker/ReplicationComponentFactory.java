@@ -109,9 +109,9 @@ final class ReplicationComponentFactory implements AutoCloseable {
   }
 
   /**
-   * Returns the check of whether a follower's broker is live and may join the ISR. A broker that
-   * has registered again has a new broker epoch, so fetches that it sent with its old epoch do not
-   * count (KIP-903).
+   * Returns a predicate that tests whether a follower's broker is live and may join the ISR. A
+   * broker gets a new broker epoch each time it registers, and fetches that carry an older epoch do
+   * not qualify (KIP-903).
    */
   private IsrEligibilityChecker brokerLiveness() {
     return (brokerId, brokerEpoch) -> {

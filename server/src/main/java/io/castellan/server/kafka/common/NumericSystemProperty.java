@@ -4,7 +4,7 @@ import io.castellan.server.config.ConfigException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a system property that holds a limit. */
+/** Reads a positive number, such as a size limit, from a system property. */
 public final class NumericSystemProperty {
   private NumericSystemProperty() {}
 

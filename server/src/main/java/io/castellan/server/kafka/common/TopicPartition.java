@@ -43,7 +43,10 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     return byTopic;
   }
 
-  /** Returns {@code topic-3}, which is also the name of the partition's log directory. */
+  /**
+   * Returns the topic and partition in the form {@code topic-3}, which is also the name of the
+   * partition's log directory.
+   */
   @Override
   public String toString() {
     return topic + "-" + partition;

@@ -90,8 +90,8 @@ public final class ActiveControllerApi {
   /**
    * Moves leadership away from a broker that is shutting down.
    *
-   * @param done receives the partitions that it still leads because no other replica can, or null
-   *     if this broker is no longer the controller
+   * @param done receives the partitions that the broker still leads because no other replica can
+   *     take over. It receives null if the controller has resigned in the meantime
    */
   public void controlledShutdown(int broker, Consumer<@Nullable List<TopicPartition>> done) {
     log.info("Starting controlled shutdown of broker={}", broker);

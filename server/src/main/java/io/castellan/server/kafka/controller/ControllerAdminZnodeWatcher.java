@@ -105,8 +105,8 @@ final class ControllerAdminZnodeWatcher {
    * Reads and watches an admin request znode. The znode exists only while a request is pending, so
    * the watch is set even if it does not exist.
    *
-   * @param fallback the request to process instead if the znode cannot be parsed. Processing it
-   *     deletes the znode, which would otherwise block the next request
+   * @param fallback the request to process if the znode cannot be parsed. Processing this request
+   *     deletes the corrupt znode, which would otherwise block all later requests
    */
   private <T> void readRequestZnode(
       String path, Function<byte @Nullable [], T> parse, T fallback, Consumer<T> handler) {

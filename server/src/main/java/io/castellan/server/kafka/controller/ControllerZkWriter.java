@@ -265,7 +265,10 @@ final class ControllerZkWriter {
         });
   }
 
-  /** Deletes the partitions in batches, then whatever is left of the topic one znode at a time. */
+  /**
+   * Deletes a topic's partition znodes in batches, then deletes the topic's remaining znodes one at
+   * a time.
+   */
   private void deleteTopic(ControllerZnodeWrite.DeleteTopic delete) {
     String topic = delete.topic();
     List<Integer> partitions = List.copyOf(delete.partitions());

@@ -23,10 +23,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * The controller's channel to the broker that it runs in, with direct calls instead of requests. It
- * applies LeaderAndIsr updates to this broker's replicas and only then publishes the metadata
- * change, so that a client never finds a leader that is not leading yet. Changes are published in
- * submission order. Owned by the controller lane.
+ * The controller's channel to its own broker, which uses direct calls instead of requests.
+ * LeaderAndIsr updates are applied to the local replicas before the metadata change is published. A
+ * client is therefore never directed to a replica that has not become leader yet. Changes are
+ * published in submission order. Owned by the controller lane.
  */
 public final class LocalBrokerChannel {
   private final int brokerId;
@@ -98,8 +98,8 @@ public final class LocalBrokerChannel {
   }
 
   /**
-   * Applies the LeaderAndIsr updates of a controller event to this broker's replicas, then
-   * publishes the event's metadata change.
+   * Applies the controller's LeaderAndIsr updates to this broker's own replicas, then publishes the
+   * matching cluster metadata change.
    */
   void applyAndPublish(ControllerEventEffects output, ResponseListener listener) {
     List<LeaderAndIsrUpdate> localStates =

@@ -7,9 +7,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs the operations that the controller cannot finish, with a remedy. The log is repeated
- * whenever the set of stalled operations changes, and otherwise every few minutes. Owned by the
- * controller lane.
+ * Logs the operations that the controller cannot finish, each with a suggested remedy. They are
+ * logged again whenever the set of stalled operations changes, and otherwise every few minutes.
+ * Owned by the controller lane.
  */
 final class StalledControllerOperationLogger {
   /** The interval at which {@link #report} should be called. */

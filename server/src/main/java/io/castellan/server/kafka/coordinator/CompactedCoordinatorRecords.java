@@ -83,7 +83,7 @@ final class CompactedCoordinatorRecords implements CoordinatorRecordSink {
     return new ReadProgress(completeUpTo[0], loader.recordCount());
   }
 
-  /** Returns the number of keys. */
+  /** Returns the number of distinct record keys that currently have a value. */
   int count() {
     return values.size();
   }

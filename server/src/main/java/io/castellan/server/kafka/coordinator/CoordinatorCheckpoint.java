@@ -10,7 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A checkpoint of one coordinator partition: the latest value of every key up to an offset. Losing
- * it only costs a full log replay. One thread writes it; concurrent readers detect the rewrite.
+ * a checkpoint only costs a full log replay. One thread writes it, and a reader detects if the
+ * checkpoint is rewritten during the read.
  */
 final class CoordinatorCheckpoint {
   /** Returned by {@link #restore} if the checkpoint was rewritten during the read. */
@@ -27,8 +28,8 @@ final class CoordinatorCheckpoint {
   private final DiskBackedByteArrayMap blocks;
 
   /**
-   * A checkpoint's header: the fingerprint of the part of the log that it covers, and its number of
-   * blocks.
+   * The header of a coordinator checkpoint. It identifies the log prefix that the checkpoint
+   * covers, and gives the number of record blocks in the checkpoint.
    */
   private record Header(CoordinatorLogOffsetAndEpoch prefix, int blockCount) {}
 

@@ -28,15 +28,14 @@ public final class CoordinatorCheckpointStore implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(CoordinatorCheckpointStore.class);
 
   /**
-   * The coordinator checks whether to update a partition's checkpoint each time this many records
-   * have been appended. One such interval is called a round.
+   * The number of appended records after which the coordinator checks again whether to update a
+   * partition's checkpoint. Each such interval is called a round.
    */
   static final int RECORDS_PER_ROUND = 100_000;
 
   /**
-   * The minimum number of log records that a checkpoint must save the coordinator from replaying.
-   * Opening the checkpoint file takes about as long as replaying this many records, so a smaller
-   * saving would slow down startup.
+   * A checkpoint is worthwhile only if it lets the coordinator skip at least this many log records
+   * when it loads. Opening the checkpoint file takes about as long as replaying that many records.
    */
   private static final int MIN_RECORDS_SAVED = 500_000;
 

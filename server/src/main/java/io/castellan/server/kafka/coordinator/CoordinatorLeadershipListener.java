@@ -18,7 +18,7 @@ public final class CoordinatorLeadershipListener implements ReplicaStateChangeAp
   private final Map<String, CoordinatorRuntime<?>> runtimesByTopic;
 
   /**
-   * Creates the wrapper.
+   * Creates a listener that wraps {@code partitions}.
    *
    * @param partitions applies the leader and ISR changes to this broker's partitions
    * @param runtimesByTopic the coordinator runtimes by internal topic

@@ -39,7 +39,7 @@ public final class CoordinatorRecordsAndResponses {
   private final List<Runnable> responses = new ArrayList<>();
   private final List<Append> appends = new ArrayList<>();
 
-  /** Queues a response for the callback. */
+  /** Queues a response, to be passed to the given callback later. */
   public <R> void respond(Consumer<R> callback, R result) {
     responses.add(() -> callback.accept(result));
   }

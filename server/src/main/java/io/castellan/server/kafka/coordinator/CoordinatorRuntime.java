@@ -68,7 +68,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   private final Map<Integer, PartitionContext> contexts = new ConcurrentHashMap<>();
   private final ConcurrentSummaryMetric loadTimes = new ConcurrentSummaryMetric();
 
-  /** An operation on a shard. */
+  /**
+   * An operation on a coordinator shard, which is the state of one partition of the coordinator's
+   * internal topic.
+   */
   public interface Task<S> {
     /** Runs the operation on the shard's lane. */
     void run(S shard, long nowMs, CoordinatorRecordsAndResponses out);
@@ -512,9 +515,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   /**
-   * Reports successfully appended records to the buffer that tracks open transactions. A
-   * transaction's records are always reported before its commit or abort marker is handled. The
-   * marker follows the records in the log, so it is queued later on this lane.
+   * Passes newly appended records to the buffer that tracks open transactions. This always happens
+   * before the transaction's commit or abort marker is handled, because the marker comes later in
+   * the log and is therefore queued later on this lane.
    */
   private static void onWritten(
       PendingTransactionalRecords open,

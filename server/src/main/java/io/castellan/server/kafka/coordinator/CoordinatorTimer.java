@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class CoordinatorTimer {
   /**
-   * The largest difference between the wall clock and the coordinator's own clock that does not
-   * count as a wall clock jump. It is shorter than any timeout that starts at a timestamp written
-   * by another broker, so smaller differences are tolerable.
+   * How far the wall clock may differ from the coordinator's monotonic clock before this counts as
+   * a wall clock jump. Smaller differences are harmless, because every timeout that is measured
+   * from another broker's timestamp is longer than this.
    */
   private static final int TOLERANCE_MS = 10_000;
 

@@ -29,7 +29,7 @@ final class LenientCoordinatorRecordReplayer implements CoordinatorRecordSink {
   private int count;
 
   /**
-   * Creates a sink for a shard.
+   * Creates a replayer that passes log records to a coordinator shard and skips unreadable ones.
    *
    * @param unreadable the metric that counts skipped records
    */
@@ -46,7 +46,7 @@ final class LenientCoordinatorRecordReplayer implements CoordinatorRecordSink {
     try {
       shard.replay(key, value, timestampMs);
     } catch (RuntimeException e) {
-      // parsing a malformed record can throw any runtime exception
+      // Parsing a malformed record can throw any runtime exception.
       if (countSkipped()) {
         log.warn(
             "Skipping an unreadable coordinator record topic={} partition={} offset={}"

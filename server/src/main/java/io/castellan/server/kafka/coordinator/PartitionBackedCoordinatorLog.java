@@ -168,7 +168,10 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
             topicId, view.logStartOffset(), view.leaderEpochForOffset(offset - 1), offset);
   }
 
-  /** Passes the complete batches of a slice to the sink and returns the offset after them. */
+  /**
+   * Passes each complete record batch in a log segment slice to {@code sink}, and returns the
+   * offset that follows the last of these batches.
+   */
   private static long readBatches(
       LogSegmentSlice slice, ByteBuf buffer, long offset, BatchSink sink)
       throws IOException, InvalidRecordException {

@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingTransactionalRecords implements OpenTransactionRecordKeys {
 
-  /** The state of a key that open transactions have written. */
+  /**
+   * Tracks the pending and applied records of one record key that open transactions have written.
+   */
   private static final class KeyState {
     final Bytes keyBytes;
 
@@ -49,7 +51,7 @@ final class PendingTransactionalRecords implements OpenTransactionRecordKeys {
   /** The keys whose value an open transaction may still change. */
   private final Map<Bytes, KeyState> keys = new HashMap<>();
 
-  /** Adds a transactional record. */
+  /** Buffers a record of an open transaction. */
   void add(long producerId, long offset, CoordinatorRecord record, long timestampMs) {
     add(producerId, offset, Bytes.wrap(record.key()), record.value(), timestampMs);
   }

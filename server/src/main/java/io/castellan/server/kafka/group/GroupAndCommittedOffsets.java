@@ -22,8 +22,8 @@ final class GroupAndCommittedOffsets {
   final Queue<CommitOffsetsRequest> inFlightCommits = new ArrayDeque<>(1);
 
   /**
-   * The deadline at which the group is scheduled in the shard's timer; {@link Long#MAX_VALUE} if it
-   * is not scheduled.
+   * The time for which this group is scheduled in the coordinator's timer queue; {@link
+   * Long#MAX_VALUE} if it is not scheduled.
    */
   long timerDeadlineMs = Long.MAX_VALUE;
 

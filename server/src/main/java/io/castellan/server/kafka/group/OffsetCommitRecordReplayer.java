@@ -29,8 +29,8 @@ final class OffsetCommitRecordReplayer {
   private static final int MAX_FAST_PATH_STRING_BYTES = 4096;
 
   /**
-   * The only offset commit value version that is parsed directly, for speed. Other versions go
-   * through the general codec.
+   * The version of the offset commit record value that has a fast, hand-written parser. Other
+   * versions use the general codec.
    */
   private static final short FAST_PATH_VALUE_VERSION = 3;
 

@@ -18,8 +18,8 @@ final class PendingTransactionalOffsets {
   private OpenTransactionRecordKeys pendingKeys = OpenTransactionRecordKeys.NONE;
 
   /**
-   * Sets the live view of the record keys that open transactions have written. Called once the log
-   * is loaded.
+   * Connects this object to the coordinator's continuously updated set of record keys written by
+   * open transactions. Called once the log is loaded.
    */
   void track(OpenTransactionRecordKeys keys) {
     pendingKeys = keys;

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CurrentLeaderHintCollector {
 
-  /** Creates the API-specific record for a broker endpoint. */
+  /** Converts a broker's endpoint to the type that a particular API's response uses for it. */
   public interface EndpointFactory<T> {
     T of(int id, String host, int port, @Nullable String rack);
   }

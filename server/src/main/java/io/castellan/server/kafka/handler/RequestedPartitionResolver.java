@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the partition that a request refers to, by topic name or ID, or the error if this broker
- * cannot serve it.
+ * Finds the local partition that a request refers to by topic name or ID. Returns an error code if
+ * this broker cannot serve the partition.
  */
 public final class RequestedPartitionResolver {
 

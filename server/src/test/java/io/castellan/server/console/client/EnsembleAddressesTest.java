@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class EnsembleAddressesTest {
   @Test
-  void wildcardClientAddressMeansTheQuorumHost() {
+  void wildcardClientAddressIsReplacedByServerHostName() {
     assertEquals(
         "{a:2181=1, c:2182=2}",
         addresses("server.1=a:1:2;2181\nserver.2=b:1:2;c:2182", "balancer:2181"));
@@ -22,7 +22,7 @@ class EnsembleAddressesTest {
   }
 
   @Test
-  void connectStringSuppliesAddressesOfMembersWithoutUsableClientAddress() {
+  void fallsBackToConnectStringIfServerConfigLacksClientAddress() {
     assertEquals(
         "{a:2181=null, a:2182=null}", addresses("server.1=a:1:2\nserver.2=a:3:4", "a:2181,a:2182"));
     assertEquals(

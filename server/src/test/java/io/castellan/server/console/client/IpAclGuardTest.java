@@ -24,7 +24,7 @@ class IpAclGuardTest {
   }
 
   @Test
-  void aclWithIpAndDigestEntriesRequiresCorrectPasswordOutsideIpRange() throws Exception {
+  void clientOutsideIpAclRangeNeedsCorrectDigestPassword() throws Exception {
     Id ann = new Id("digest", DigestAuthenticationProvider.generateDigest("ann:pw"));
     List<Acl> acl = List.of(CONSOLE_NETWORK, new Acl(READ, ann));
     assertTrue(remote("digest ann:pw").allows(acl, READ));

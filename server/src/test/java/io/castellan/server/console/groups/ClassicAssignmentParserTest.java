@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class ClassicAssignmentParserTest {
   @Test
-  void consumerAssignmentIsParsedAndTruncatedOneIsEmpty() {
+  void truncatedConsumerAssignmentIsParsedAsEmpty() {
     byte[] assignment =
         Bytes.copyOf(
                 ConsumerProtocol.serializeAssignment(
@@ -36,7 +36,7 @@ class ClassicAssignmentParserTest {
   }
 
   @Test
-  void incrementalConnectAssignmentIsAppliedToPreviousOne() {
+  void parsesIncrementalKafkaConnectAssignmentIntoFullTaskList() {
     byte[] previous = connectAssignment(List.of(-1, 0, 1), List.of());
     ByteBuf metadata =
         Unpooled.buffer()
@@ -53,7 +53,10 @@ class ClassicAssignmentParserTest {
     assertEquals(List.of(), ClassicAssignmentParser.connectTasks(Bytes.EMPTY, Bytes.EMPTY));
   }
 
-  /** Returns a version 1 assignment for tasks of a connector named c. */
+  /**
+   * Returns a serialized Kafka Connect assignment (protocol version 1) that assigns and revokes
+   * tasks of a connector named "c".
+   */
   private static byte[] connectAssignment(List<Integer> assigned, List<Integer> revoked) {
     ByteBuf out =
         Unpooled.buffer().writeShort(1).writeShort(0).writeShort(0).writeShort(0).writeLong(0);

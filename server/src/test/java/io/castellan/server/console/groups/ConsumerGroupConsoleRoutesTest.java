@@ -98,7 +98,7 @@ class ConsumerGroupConsoleRoutesTest {
   }
 
   @Test
-  void listIsSearchedSortedByLagAndPaged() throws Exception {
+  void groupListSupportsSearchSortingAndPaging() throws Exception {
     commit("list-a", "orders", 9, 10);
     commit("list-b", "orders", 2, 3);
     commit("list-c", "trimmed", 6);
@@ -133,7 +133,7 @@ class ConsumerGroupConsoleRoutesTest {
   }
 
   @Test
-  void transactionMarkerHasNoTimeLag() throws Exception {
+  void timeLagIsZeroIfOnlyTransactionMarkerIsUnconsumed() throws Exception {
     try (var producer = producer(Map.of("transactional.id", "payer"))) {
       producer.initTransactions();
       producer.beginTransaction();
@@ -147,7 +147,7 @@ class ConsumerGroupConsoleRoutesTest {
   }
 
   @Test
-  void offsetBeforeLogStartIsOutOfRangeAndResetStaysWithinLog() throws Exception {
+  void committedOffsetBelowLogStartIsReportedAsOutOfRange() throws Exception {
     commit("behind", "trimmed", 1);
     admin
         .deleteRecords(Map.of(new TopicPartition("trimmed", 0), RecordsToDelete.beforeOffset(5)))

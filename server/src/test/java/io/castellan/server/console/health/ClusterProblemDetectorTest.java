@@ -115,7 +115,7 @@ class ClusterProblemDetectorTest {
   }
 
   @Test
-  void downEnsembleMemberIsReportedIndividuallyOnlyWhileQuorumExists() {
+  void downZooKeeperServerIsWarningButLostQuorumIsCritical() {
     ensemble = zooKeeper(true, Role.LEADER, Role.FOLLOWER, Role.UNKNOWN);
     assertEquals(List.of("WARNING ensemble_member_down:3"), findings());
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 /** Tests which sequences of lag samples count as growing lag. */
 class GrowingConsumerLagTest {
   @Test
-  void lagThatRisesDespiteCommitsIsGrowing() {
+  void lagThatRisesDespiteCommitsIsReportedAsGrowing() {
     assertEquals(
         List.of(new GrowingConsumerLag("group", "topic", 10, 90)), find(10, 40, 60, 30, 70, 90));
   }
@@ -20,13 +20,13 @@ class GrowingConsumerLagTest {
   }
 
   @Test
-  void constantLagAndSingleBurstAreNotGrowing() {
+  void constantLagOrSingleSpikeIsNotReportedAsGrowing() {
     assertEquals(List.of(), find(50, 50, 50, 50, 50, 50));
     assertEquals(List.of(), find(0, 0, 0, 0, 900, 900));
   }
 
   @Test
-  void groupThatIsNewOrGoneIsNotGrowing() {
+  void lagOfNewOrDeletedGroupIsNotReportedAsGrowing() {
     assertEquals(List.of(), find(Float.NaN, Float.NaN, 3, 4, 5, 6));
     assertEquals(List.of(), find(1, 2, 3, 4, 5, Float.NaN));
   }

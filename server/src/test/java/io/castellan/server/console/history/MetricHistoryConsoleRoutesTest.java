@@ -111,7 +111,7 @@ class MetricHistoryConsoleRoutesTest {
   }
 
   @Test
-  void ratesAddUpToTheRecordsAndBytesThatWereProduced() throws Exception {
+  void chartedRatesAddUpToProducedRecordsAndBytes() throws Exception {
     long size = Files.size(directory.resolve("kafka/orders-0/00000000000000000000.log"));
     ConsoleHttpClient.await(
         () -> latest(superUser, "size?topic=orders").equals(Map.of("Size", (double) size)));
@@ -121,7 +121,7 @@ class MetricHistoryConsoleRoutesTest {
   }
 
   @Test
-  void clusterChartsShowHealthAndSizeInEveryRange() {
+  void clusterChartsReturnDataForEveryTimeRange() {
     for (String range : List.of("1h", "6h", "24h", "7d", "15d")) {
       assertEquals(Map.of("Live brokers", 1.0), latest(superUser, "live_brokers?range=" + range));
     }
@@ -183,7 +183,7 @@ class MetricHistoryConsoleRoutesTest {
   }
 
   @Test
-  void topicPageLinksItsChartsAndScripts() {
+  void topicHistoryPageLinksToChartData() {
     ConsoleHttpClient browser = node.client().logIn("alice", "alice-secret");
 
     browser
@@ -214,7 +214,7 @@ class MetricHistoryConsoleRoutesTest {
   }
 
   @Test
-  void chartNamesConfigToSetWhenConsoleHasNoKafkaCredentials(@TempDir Path other) throws Exception {
+  void chartShowsConfigHintIfConsoleLacksKafkaCredentials(@TempDir Path other) throws Exception {
     try (WebConsoleTestNode without = WebConsoleTestNode.secured(other, Map.of())) {
       without
           .clientOf("admin")
@@ -244,8 +244,8 @@ class MetricHistoryConsoleRoutesTest {
   }
 
   /**
-   * Integrates a chart's rate over time. Points without a live broker count only mark gaps in the
-   * chart, so they are skipped.
+   * Integrates a charted rate over time, giving the total amount. Chart points that only mark a gap
+   * are skipped; they are recognized by their missing "live brokers" value.
    */
   private static double integral(String chart) {
     JsonNode rates = superUser.api("/history/" + chart);

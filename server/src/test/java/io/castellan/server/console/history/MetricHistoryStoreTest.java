@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests the storage of history with simulated time. */
+/** Tests the storage of the console's metric history, using simulated time. */
 class MetricHistoryStoreTest {
   private static final long MINUTE = 60_000;
   private static final long HOUR = 60 * MINUTE;
@@ -33,7 +33,7 @@ class MetricHistoryStoreTest {
   @TempDir Path directory;
 
   @Test
-  void firstDaySamplesSurviveRestartsWithoutCreatingArchiveFile() {
+  void recentSamplesSurviveRestartBeforeTheyAreArchived() {
     for (int hour = 0; hour < 3; hour++) {
       try (MetricHistoryStore store = open()) {
         store.append(START + hour * HOUR, Map.of(RATE, (float) hour));
@@ -46,7 +46,7 @@ class MetricHistoryStoreTest {
   }
 
   @Test
-  void downsamplingAveragesRatesAndKeepsShortOutages() {
+  void downsamplingDoesNotAverageAwayShortOutages() {
     TimeSeriesKey offline = TimeSeriesKey.ofCluster(Measure.OFFLINE_PARTITIONS);
     TimeSeriesKey brokers = TimeSeriesKey.ofCluster(Measure.LIVE_BROKERS);
     try (MetricHistoryStore store = open()) {
@@ -112,7 +112,7 @@ class MetricHistoryStoreTest {
   }
 
   @Test
-  void crashBeforeTheJournalIsClearedDuplicatesNothing() throws Exception {
+  void crashDuringArchivingDoesNotDuplicateSamples() throws Exception {
     Path journal = directory.resolve(MetricHistoryStore.JOURNAL_FILE);
     byte[] beforeArchiving;
     try (MetricHistoryStore store = open()) {
@@ -129,7 +129,7 @@ class MetricHistoryStoreTest {
   }
 
   @Test
-  void olderHistoryAndNewSamplesStayReadableAfterArchiveWriteFails() throws Exception {
+  void historyStaysReadableAfterArchiveWriteFails() throws Exception {
     try (MetricHistoryStore store = open()) {
       store.append(START, Map.of(RATE, 1f));
       store.append(START + DAY, Map.of(RATE, 2f));
@@ -141,7 +141,7 @@ class MetricHistoryStoreTest {
   }
 
   @Test
-  void secondStoreInTheSameDirectoryKeepsItsHistoryInMemory() {
+  void storeKeepsSamplesOnlyInMemoryIfItsDirectoryIsInUse() {
     try (MetricHistoryStore first = open();
         MetricHistoryStore second = open()) {
       first.append(START, Map.of(RATE, 1f));
@@ -199,8 +199,8 @@ class MetricHistoryStoreTest {
   }
 
   /**
-   * Tests the worst case: random values do not compress, and 1,000 partitions give the most time
-   * series when each is in its own topic.
+   * Tests the worst case for storage size. The values are random, so they do not compress. Each of
+   * the 1,000 partitions is in its own topic, which maximizes the number of time series.
    */
   @Test
   @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
@@ -225,8 +225,9 @@ class MetricHistoryStoreTest {
   }
 
   /**
-   * Returns the interval between test samples of the given age. Older samples are further apart,
-   * because downsampling would merge them anyway. Every downsampled row still gets a sample.
+   * Returns the time between the generated test samples at the given age. Older samples are
+   * generated further apart, because downsampling would merge them anyway. There is still at least
+   * one sample per downsampling interval.
    */
   private static long intervalAt(long ageMs) {
     return Math.max(INTERVAL, MetricHistoryResolution.covering(ageMs - DAY / 4).stepMs);
@@ -255,7 +256,10 @@ class MetricHistoryStoreTest {
     return directory.resolve(MetricHistoryStore.ARCHIVE_FILE);
   }
 
-  /** Returns the values that a chart of the range would show. */
+  /**
+   * Returns the values of one time series that a chart of the last {@code rangeMs} milliseconds
+   * would show.
+   */
   private static List<Float> values(
       MetricHistoryStore store, TimeSeriesKey key, long nowMs, long rangeMs) {
     MetricSampleTable table =

@@ -69,7 +69,7 @@ class MessageConsoleRoutesTest {
   }
 
   @Test
-  void recordsCanBeFilteredAndBrowsedFromNewestOldestOffsetOrTimestamp() throws Exception {
+  void consoleReadsRecordsFromChosenStartPositionAndFiltersThem() throws Exception {
     create("browse", 2);
     for (int i = 0; i < 6; i++) {
       var record = new ProducerRecord<>("browse", i % 2, NOW_MS + i, "Key" + i % 3, "v" + i);
@@ -122,7 +122,7 @@ class MessageConsoleRoutesTest {
   }
 
   @Test
-  void everyCodecIsRead() throws Exception {
+  void consoleReadsRecordsOfEveryCompressionCodec() throws Exception {
     create("codecs", 1);
     List<String> codecs = List.of("gzip", "snappy", "lz4", "zstd");
     for (String codec : codecs) {
@@ -136,8 +136,7 @@ class MessageConsoleRoutesTest {
   }
 
   @Test
-  void recordsOfAbortedAndOpenTransactionsAreHiddenByDefaultAndLabelledWhenShown()
-      throws Exception {
+  void uncommittedRecordsAreHiddenByDefault() throws Exception {
     create("txn", 1);
     try (var transactional = producer(Map.of("transactional.id", "txn"))) {
       transactional.initTransactions();
@@ -210,7 +209,7 @@ class MessageConsoleRoutesTest {
   }
 
   @Test
-  void exportKeepsBinaryDataAndNeutralizesFormulas() throws Exception {
+  void exportPreservesBinaryDataAndEscapesSpreadsheetFormulas() throws Exception {
     create("export", 1);
     console
         .api(
@@ -288,13 +287,14 @@ class MessageConsoleRoutesTest {
         List.of("", "/0/0", "/0/0?view=hex", "?value=" + ConsoleUrlBuilder.encode(markup))) {
       String page =
           console.get("/topics/markup/messages" + path).expect(200).expectText("&lt;img").body();
-      // Inside a quoted attribute, only the quotation mark has to be escaped.
+      // Check for the whole injected string. Angle brackets alone are harmless inside a quoted HTML
+      // attribute, where only the quotation mark must be escaped.
       assertFalse(page.contains(markup) || page.contains("<img>"), path);
     }
   }
 
   @Test
-  void readingAndProducingNeedTheirAcls() throws Exception {
+  void readingAndProducingRecordsRequireTopicAcls() throws Exception {
     create("private", 1);
     send("private", "secret");
     admin

@@ -15,7 +15,7 @@ import java.util.Objects;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Tests how keys, values and cursors are turned into text. */
+/** Tests how the console formats record keys, record values and paging cursors as text. */
 class MessageFormattingTest {
   @Test
   void indentingJsonChangesOnlyWhitespace() {
@@ -29,9 +29,11 @@ class MessageFormattingTest {
             {}
           ],
           "s": "a, \\"b\\": [\\u00e9\\\\"
-        }""",
+        }\
+        """,
         JsonIndenter.indent(
-            " {\"n\":12345678901234567890.10,\"n\":[1E+2, -0,{ }],\"s\":\"a, \\\"b\\\": [\\u00e9\\\\\"}"));
+            " {\"n\":12345678901234567890.10,\"n\":[1E+2, -0,{ }],\"s\":\"a, \\\"b\\\":"
+                + " [\\u00e9\\\\\"}"));
   }
 
   @Test
@@ -44,7 +46,7 @@ class MessageFormattingTest {
   }
 
   @Test
-  void binaryDataIsDetectedButTruncatedTextIsNot() {
+  void truncatedUtf8TextIsNotMistakenForBinaryData() {
     assertEquals(
         new FormattedKeyOrValue(KeyValueDisplayFormat.HEX, "0041", 2, true, false),
         content(new byte[] {0, 'A'}, 10));
@@ -65,7 +67,7 @@ class MessageFormattingTest {
   }
 
   @Test
-  void cursorOfManyPartitionsFitsIntoUrl() {
+  void pagingCursorForTenThousandPartitionsFitsIntoUrl() {
     Map<Integer, Long> positions = new HashMap<>();
     IntStream.range(0, 10_000)
         .forEach(partition -> positions.put(partition, 1_000_000L + partition));

@@ -25,7 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Tests scans against logs in memory, where gaps, formats and the passing of time can be chosen.
+ * Tests the console's topic scans against in-memory logs, which let a test control offset gaps,
+ * message formats and elapsed time.
  */
 @Timeout(120)
 class TopicScanTest {
@@ -33,7 +34,7 @@ class TopicScanTest {
   private int fetches;
 
   @Test
-  void pagedScanReturnsEveryRecordOnceDespiteOffsetGapsShortFetchesAndTimeouts() {
+  void pagingThroughTopicReturnsEveryRecordExactlyOnce() {
     Random random = new Random(1);
     Map<Integer, List<Long>> written = new TreeMap<>();
     for (int partition = 0; partition < 4; partition++) {

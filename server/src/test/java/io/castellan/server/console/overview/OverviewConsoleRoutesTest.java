@@ -52,7 +52,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the start page and the alerts against servers in this process. */
-@SuppressWarnings("try") // Some tests declare a server only to keep it running.
+// Some servers are started in try-with-resources but never referenced, which would cause a compiler
+// warning.
+@SuppressWarnings("try")
 @Timeout(180)
 class OverviewConsoleRoutesTest {
   private static final String CONSOLE = "castellan.console.";
@@ -63,8 +65,7 @@ class OverviewConsoleRoutesTest {
   @TempDir Path directory;
 
   @Test
-  void overviewShowsBootstrapServersOfNewClusterAndReportsStoppedBrokerUntilRestart()
-      throws Exception {
+  void overviewReportsStoppedBrokerUntilItRestarts() throws Exception {
     try (WebConsoleTestNode node = WebConsoleTestNode.open(directory, Map.of());
         Admin admin = node.admin()) {
       ConsoleHttpClient console = node.client();
@@ -120,7 +121,7 @@ class OverviewConsoleRoutesTest {
   }
 
   @Test
-  void onlyTransactionThatNoCoordinatorKnowsIsHanging() throws Exception {
+  void transactionUnknownToCoordinatorIsReportedAsHanging() throws Exception {
     Map<String, String> unverified = Map.of("transaction.partition.verification.enable", "false");
     try (WebConsoleTestNode node = WebConsoleTestNode.open(directory, unverified);
         Admin admin = node.admin();
@@ -149,7 +150,7 @@ class OverviewConsoleRoutesTest {
   }
 
   @Test
-  void lagAlertFiresAndResolvesAndIsShownOnlyToUsersWhoMayDescribeTheGroup() throws Exception {
+  void lagAlertIsVisibleOnlyToUsersWhoMayDescribeGroup() throws Exception {
     String group = "<b>billing";
     Path credentials =
         Files.writeString(

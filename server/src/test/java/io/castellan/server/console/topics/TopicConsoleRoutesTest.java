@@ -89,7 +89,7 @@ class TopicConsoleRoutesTest {
   }
 
   @Test
-  void configKeyIsSetAndReset() throws Exception {
+  void topicConfigCanBeSetAndResetToDefault() throws Exception {
     create("configured", 1);
 
     console
@@ -141,7 +141,7 @@ class TopicConsoleRoutesTest {
   }
 
   @Test
-  void errorsNameTheInvalidInput() {
+  void errorMessageNamesInvalidRequestField() {
     create("taken", 1);
 
     console.api("POST", "/topics", Map.of("name", "taken")).expect(409);

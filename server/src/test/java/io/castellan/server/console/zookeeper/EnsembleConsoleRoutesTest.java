@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class EnsembleConsoleRoutesTest {
   @Test
-  void sessionsOfAllMembersAreListedAndStoppedMemberIsUnreachable(@TempDir Path directory)
+  void consoleListsZooKeeperSessionsAndReportsStoppedServer(@TempDir Path directory)
       throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).with("4lw.commands.whitelist", "*")) {

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 /** Tests how znode data and ACLs are masked, shown and parsed. */
 class ZnodeFormatsTest {
   @Test
-  void passwordAndUnknownKeysOfBrokerConfigAreMaskedUnderAnyChroot() {
+  void masksPasswordsAndUnknownKeysInBrokerConfigZnode() {
     String config =
         "{'version':1,'config':{'log.cleaner.threads':'2','listener.name.a.ssl.keystore.type':'JKS',"
             + "'listener.name.a.ssl.key.password':'%1$s','listener.name.a.plain.sasl.jaas.config':'%1$s','custom':'%1$s'}}";
@@ -74,7 +74,7 @@ class ZnodeFormatsTest {
   }
 
   @Test
-  void aclEntryWithPasswordInPlaceOfHashIsRejectedWithoutQuotingIt() {
+  void errorForPlaintextDigestAclDoesNotRevealPassword() {
     ConsoleException failure =
         assertThrows(
             ConsoleException.class,

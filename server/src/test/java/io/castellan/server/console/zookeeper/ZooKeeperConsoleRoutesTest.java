@@ -156,7 +156,7 @@ class ZooKeeperConsoleRoutesTest {
   }
 
   @Test
-  void recursiveDeleteRemovesSubtreeOfExpectedVersion() throws Exception {
+  void recursiveDeleteSucceedsOnlyIfZnodeVersionMatches() throws Exception {
     createWithChildren("/tree", 1_200);
     create("/tree/7/leaf", null);
 
@@ -277,7 +277,7 @@ class ZooKeeperConsoleRoutesTest {
   }
 
   @Test
-  void proxiedUserGainsNoAccessFromAclForConsoleIpAddress() throws Exception {
+  void ipAclMatchingConsoleHostDoesNotAuthorizeUserBehindProxy() throws Exception {
     create("/by-ip", "local".getBytes(UTF_8));
     create("/by-ip/child", null);
     api.api(
@@ -323,7 +323,7 @@ class ZooKeeperConsoleRoutesTest {
   }
 
   @Test
-  void pageNamesWhitelistConfigKeyWhenItsFourLetterWordIsDisabled() {
+  void disabledFourLetterWordShowsHintAboutWhitelistConfig() {
     for (String page :
         List.of("/zookeeper/sessions", "/zookeeper/watches", "/zookeeper/ephemerals")) {
       browser.get(page).expect(200).expectText("4lw.commands.whitelist");

@@ -23,7 +23,7 @@ class AuthenticationMetricsTest {
   private final int saslPort = FreePorts.free();
 
   @Test
-  void countsEachOutcomeUnderItsListener(@TempDir Path dir) throws Exception {
+  void countsSuccessfulAndFailedAuthenticationsPerListener(@TempDir Path dir) throws Exception {
     Map<String, String> config =
         Map.of(
             "listeners", "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:" + saslPort,

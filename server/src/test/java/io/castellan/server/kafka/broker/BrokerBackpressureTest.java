@@ -35,7 +35,7 @@ class BrokerBackpressureTest {
 
   @TempDir Path dir;
 
-  @SuppressWarnings("try") // one client is closed early to free a connection slot
+  @SuppressWarnings("try") // The test closes one client early to free a connection slot.
   @Test
   void connectionOverLimitIsServedAfterAnotherCloses() throws Exception {
     ConnectionQuotas limits =

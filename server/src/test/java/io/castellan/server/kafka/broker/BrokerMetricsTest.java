@@ -44,7 +44,8 @@ class BrokerMetricsTest {
       String text = PrometheusScraper.scrape(port);
       for (String line :
           new String[] {
-            // The totals include the offset commit, as in Apache Kafka.
+            // The broker-wide totals also count the record written by the offset commit, as in
+            // Apache Kafka.
             "kafka_server_brokertopicmetrics_messagesin_total 4.0",
             "kafka_server_brokertopicmetrics_messagesin_total{topic=\"t\",} 3.0",
             "kafka_server_brokertopicmetrics_failedproducerequests_total 0.0",

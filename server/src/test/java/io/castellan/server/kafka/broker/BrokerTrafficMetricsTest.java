@@ -180,7 +180,7 @@ class BrokerTrafficMetricsTest {
   }
 
   @Test
-  void deletedTopicLosesItsSeriesAndMBeansButStaysInTheTotals() throws Exception {
+  void deletingTopicRemovesItsMetricsButKeepsBrokerTotals() throws Exception {
     createTopic("doomed", Map.of());
     send("doomed", null, 10);
     ObjectName topicMBeans = new ObjectName("kafka.*:name=*,topic=doomed,*");

@@ -100,8 +100,8 @@ class ConsumerLagToolTest {
     }
   }
 
-  // The broker variable is never referenced, because the test reaches the broker only over the
-  // network.
+  // Suppresses the compiler warning about an unused try-with-resources variable. The test reaches
+  // the broker only over the network.
   @SuppressWarnings("try")
   @Test
   void connectsToSaslSslListenerWithCommandConfig() throws Exception {

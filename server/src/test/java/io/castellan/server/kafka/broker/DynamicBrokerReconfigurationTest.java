@@ -107,8 +107,8 @@ class DynamicBrokerReconfigurationTest {
     assertTooLarge();
     assertEquals("500", entry(BROKER_0, "message.max.bytes").value());
     assertEquals("168", entry(BROKER_0, "log.retention.hours").value());
-    // DescribeConfigs still returns the invalid value, because tools can delete only the configs
-    // that they see.
+    // DescribeConfigs must still return the invalid value, because admin tools can delete only
+    // configs that DescribeConfigs reports.
     assertEquals("7d", entry(CLUSTER_DEFAULT, "log.retention.ms").value());
     assertEquals("7d", entry(BROKER_0, "log.retention.ms").value());
     alter(CLUSTER_DEFAULT, "message.max.bytes", AlterConfigOp.OpType.SET, "5000");
@@ -122,7 +122,7 @@ class DynamicBrokerReconfigurationTest {
     for (Map.Entry<String, String> invalid :
         Map.of(
                 "log.dirs", "/elsewhere", // log.dirs cannot be changed dynamically.
-                // The thread count may at most double in one change.
+                // A dynamic update may at most double num.io.threads.
                 "num.io.threads", "17",
                 "max.connections", "-7",
                 "log.cleanup.policy", "shred")

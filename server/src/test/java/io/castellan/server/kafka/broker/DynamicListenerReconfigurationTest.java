@@ -118,7 +118,7 @@ class DynamicListenerReconfigurationTest {
    * only the final config. It must still close the old connections and reopen the port.
    */
   @Test
-  void changingListenerProtocolInOneUpdateClosesConnectionsAndReopensPort() throws Exception {
+  void changingListenerSecurityProtocolClosesItsConnections() throws Exception {
     String both = "PLAINTEXT://" + broker.bootstrap() + ",OUT://" + otherAddress;
     set("listeners", both);
     awaitAddress(otherAddress, otherAddress);

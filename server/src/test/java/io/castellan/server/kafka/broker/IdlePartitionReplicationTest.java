@@ -32,7 +32,7 @@ class IdlePartitionReplicationTest {
   private int epoch;
 
   @Test
-  void incrementalFetchOfIdlePartitionReturnsNewRecordsAndOffsetChanges() throws Exception {
+  void incrementalFetchReturnsNewRecordsOfPreviouslyIdlePartition() throws Exception {
     try (TestBrokerWithoutZooKeeper broker = new TestBrokerWithoutZooKeeper(dir);
         RawKafkaClient client = new RawKafkaClient(broker.address())) {
       broker.createTopic("t", 3, List.of(TestBrokerWithoutZooKeeper.BROKER, FOLLOWER), Map.of());

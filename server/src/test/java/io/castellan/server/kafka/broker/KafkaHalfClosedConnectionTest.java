@@ -79,7 +79,7 @@ class KafkaHalfClosedConnectionTest {
 
   @ParameterizedTest
   @EnumSource
-  void earlierFetchesGetResponsesWhenClientHalfClosesInMiddleOfNextRequest(HalfClosingClient client)
+  void pendingFetchesCompleteAfterClientHalfClosesMidRequest(HalfClosingClient client)
       throws Exception {
     String topic = "fetch-" + client;
     create(topic);

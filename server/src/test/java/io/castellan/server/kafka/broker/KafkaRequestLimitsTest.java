@@ -66,9 +66,9 @@ class KafkaRequestLimitsTest {
           ApiKey.CONTROLLED_SHUTDOWN);
 
   /**
-   * The APIs for which this test also accepts a closed connection instead of an error response.
-   * Their large requests may exceed the limit on response size, or on the number of changes, before
-   * they exceed the limit on array entries.
+   * The APIs for which this test accepts a closed connection as well as an error response. An
+   * oversized request to these APIs may hit another limit before the limit on array entries, such
+   * as the limit on response size or on the number of changes.
    */
   private static final Set<ApiKey> MAY_REACH_OTHER_LIMITS =
       Set.of(
@@ -331,7 +331,7 @@ class KafkaRequestLimitsTest {
   }
 
   @Test
-  void rejectsOffsetFetchIfGroupIdLengthTimesPartitionCountIsTooLarge() throws Exception {
+  void rejectsOffsetFetchWithHugeGroupIdAndManyPartitions() throws Exception {
     List<OffsetFetch.Request.Topic> topics =
         List.of(new OffsetFetch.Request.Topic(TOPIC, IntStream.range(0, 1000).boxed().toList()));
     OffsetFetch.Response response =

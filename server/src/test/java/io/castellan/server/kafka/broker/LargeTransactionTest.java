@@ -100,7 +100,8 @@ class LargeTransactionTest {
       assertEquals(Map.of(0L, PARTITIONS), lastStableOffsetCounts(admin));
       broker.restart();
       producer.commitTransaction();
-      awaitLastStableOffsets(admin, 2); // Each partition holds one record and one marker.
+      // Each partition holds one record and one commit marker.
+      awaitLastStableOffsets(admin, 2);
       sendToAll(producer);
       producer.abortTransaction();
       broker.restart();

@@ -170,7 +170,7 @@ class PageCacheMissFetchTest {
    */
   @Test
   @EnabledOnOs(OS.LINUX)
-  void pipelinedFetchResponsesStayIntactAndInOrderWhenFirstReadsFromDisk() throws Exception {
+  void pipelinedFetchResponsesStayInOrderDespitePageCacheMiss() throws Exception {
     restart();
     byte[][] stored = new byte[PARTITIONS - 1][];
     for (int i = 0; i < stored.length; i++) {

@@ -55,7 +55,7 @@ class ProduceConsumeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"none", "gzip", "snappy", "lz4", "zstd"})
-  void consumesRecordsAsProduced(String codec) throws Exception {
+  void consumerReceivesProducedRecordsUnchanged(String codec) throws Exception {
     broker.createTopic("t", 3, Map.of());
     int count = 3000;
     try (KafkaProducer<byte[], byte[]> producer =

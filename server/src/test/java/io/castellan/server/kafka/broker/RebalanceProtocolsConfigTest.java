@@ -37,8 +37,7 @@ class RebalanceProtocolsConfigTest {
    * for them.
    */
   @Test
-  void listingClassicConsumerAndStreamsProtocolsAdvertisesAllGroupApis(@TempDir Path root)
-      throws Exception {
+  void enablingAllRebalanceProtocolsAdvertisesAllGroupApis(@TempDir Path root) throws Exception {
     assertEquals(NEW_GROUP_APIS, advertisedApis(root, "classic,consumer,streams"));
   }
 

@@ -133,7 +133,7 @@ class RegexSubscriptionResolverTest {
    * be split into several short tasks.
    */
   @Test
-  void longRegexMatchingIsSplitIntoSeveralExecutorTasks() {
+  void slowRegexMatchingIsSplitAcrossSeveralExecutorTasks() {
     String[] topics = IntStream.range(0, 2_000).mapToObj(i -> "topic-" + i).toArray(String[]::new);
     Set<String> regexes = new HashSet<>();
     for (int i = 0; i < 50; i++) {

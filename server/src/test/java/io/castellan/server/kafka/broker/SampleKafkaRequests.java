@@ -57,8 +57,8 @@ record SampleKafkaRequests(Uuid topicId) {
   private static final byte BROKER_RESOURCE = 4;
 
   /**
-   * Returns the requests to send at a version, or an empty list if there are no samples for the
-   * API.
+   * Returns sample requests for the given API and version, or an empty list if the API has no
+   * samples.
    */
   List<? extends Record> of(ApiKey api, int version) {
     return switch (api.displayName()) {

@@ -62,7 +62,7 @@ class ShareGroupLimitsTest {
   }
 
   @Test
-  void shareSessionAcceptsOnlyNextEpochUntilClosed() throws IOException {
+  void shareSessionRejectsOutOfSequenceEpochs() throws IOException {
     assertEquals(ErrorCode.SHARE_SESSION_NOT_FOUND, fetch("a", 1));
     assertEquals(ErrorCode.NONE, fetch("a", INITIAL_EPOCH));
     assertEquals(ErrorCode.INVALID_SHARE_SESSION_EPOCH, fetch("a", 2));

@@ -54,7 +54,10 @@ class SignedOAuthBearerIntegrationTest {
             .formatted(clientId, secret);
   }
 
-  /** Secures the test clusters' only listener, which is named PLAINTEXT. */
+  /**
+   * Returns a broker config that enables SASL/OAUTHBEARER on the test cluster's only listener. The
+   * listener keeps the name PLAINTEXT.
+   */
   private Map<String, String> brokerConfig() {
     Map<String, String> config = new HashMap<>();
     config.put("listener.security.protocol.map", "PLAINTEXT:SASL_PLAINTEXT");
@@ -123,7 +126,7 @@ class SignedOAuthBearerIntegrationTest {
   }
 
   @Test
-  void brokerLogsUserOfRejectedTokenAndAcceptsNewSigningKeyImmediately() throws Exception {
+  void brokerLogsRejectedTokenAndSupportsSigningKeyRotation() throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, brokerConfig());
         LoggerCapture log = new LoggerCapture(SaslAuthenticateHandler.class)) {
       assertEquals(1, countBrokers(broker.bootstrap(), "ann"));
@@ -150,7 +153,7 @@ class SignedOAuthBearerIntegrationTest {
     }
   }
 
-  /** Returns the exit code followed by the output. */
+  /** Runs the consumer lag tool and returns its exit code followed by its output. */
   private String runLagTool(String bootstrap, String clientId) throws Exception {
     Path file =
         Files.write(

@@ -36,7 +36,8 @@ class StreamsGroupAuthorizationTest {
           "allow.everyone.if.no.acl.found", "true");
 
   @Test
-  void describeHidesGroupDetailsWithoutTopicAuthorization(@TempDir Path root) throws Exception {
+  void describingStreamsGroupRequiresAuthorizationForItsTopics(@TempDir Path root)
+      throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(root, AUTHORIZER_CONFIG);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
         RawKafkaClient client = client(broker)) {

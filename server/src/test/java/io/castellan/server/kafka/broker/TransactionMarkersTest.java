@@ -85,8 +85,8 @@ class TransactionMarkersTest {
   }
 
   /**
-   * Appends directly to the partition, because the handler rejects transactional batches without a
-   * coordinator.
+   * Appends a transactional batch directly to the partition. A Produce request would be rejected,
+   * because this test has no transaction coordinator.
    */
   private short produce(long producer, int epoch, int sequence, String value) throws Exception {
     ByteBuf batch = Unpooled.buffer();

@@ -56,7 +56,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
   }
 
   @Test
-  void controllerResignsAndIsReelectedAfterZooKeeperWriteWithStaleEpoch() throws Exception {
+  void controllerIsReelectedAfterItsEpochBecomesStale() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
     CompletableFuture<KeeperError> raised = new CompletableFuture<>();
     toolClient.setData(
@@ -86,7 +86,10 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
     }
   }
 
-  /** Old tools do not check that the assigned brokers exist. */
+  /**
+   * Old admin tools write replica assignments to ZooKeeper without checking that the assigned
+   * brokers exist.
+   */
   @Test
   void partitionAssignedToUnregisteredBrokerComesOnlineWhenBrokerRegisters() throws Exception {
     BrokerLifecycle broker = joinedBroker("");
@@ -130,7 +133,10 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
         + "\"host\":\"127.0.0.1\",\"version\":4,\"timestamp\":\"1\"}";
   }
 
-  /** A watch fires only once, so an event during the initial load must not be dropped. */
+  /**
+   * A ZooKeeper watch fires only once, so the controller must not drop a watch event that arrives
+   * while it loads the cluster state.
+   */
   @Test
   void detectsBrokersThatRegisterDuringControllerLoad() throws Exception {
     BrokerLifecycle broker = joinedBroker("");

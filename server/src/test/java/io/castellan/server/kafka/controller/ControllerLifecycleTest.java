@@ -24,7 +24,7 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
    * for example while a large topic is deleted.
    */
   @Test
-  void rejectedWriteFromEarlierEpochDoesNotMakeReelectedControllerResign() throws Exception {
+  void reelectedControllerIgnoresFailedWriteFromItsPreviousEpoch() throws Exception {
     put("/controller_epoch", "2");
     BlockingQueue<String> events = new LinkedBlockingQueue<>();
     try (ZkClient client =

@@ -172,7 +172,8 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     awaitExistsResult("/log_dir_event_notification/log_dir_event_0000000001", KeeperError.NO_NODE);
     awaitExistsResult("/isr_change_notification/isr_change_0000000000", KeeperError.NO_NODE);
     stateChangeApplier
-        // The one valid log directory notification makes the controller resend LeaderAndIsr.
+        // Only one of the notification znodes was valid. It reports a log directory event, which
+        // makes the controller resend LeaderAndIsr.
         .nextLeaderAndIsr();
   }
 

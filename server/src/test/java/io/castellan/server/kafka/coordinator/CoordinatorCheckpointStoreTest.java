@@ -95,7 +95,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void cancellationStopsLogReadInMiddleOfBatch() {
+  void cancellingCheckpointStopsLogReadInMiddleOfBatch() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < 10; i++) {
       batch.append(1, bytes("key" + i), bytes("value"));
@@ -172,7 +172,7 @@ class CoordinatorCheckpointStoreTest {
   }
 
   @Test
-  void createsCheckpointFileOnlyOnceLogHasEnoughSupersededRecords() {
+  void createsCheckpointOnlyAfterEnoughKeysWereOverwritten() {
     append(1, "a", "1");
     append(2, "b", "2");
     append(3, "a", "3");

@@ -155,7 +155,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void returnsLoadInProgressUntilWholeIsrHasReplicatedTheLoadedLog() {
+  void coordinatorStaysLoadingUntilIsrHasReplicatedItsLog() {
     waitsForReplicas = true;
     lead(0, 1);
     runtime.submit(
@@ -410,7 +410,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void taskWithManyResponsesDoesNotSendThemOnSubmittingThread() throws InterruptedException {
+  void largeBatchOfResponsesIsSentFromCoordinatorThread() throws InterruptedException {
     lead(0, 1);
     Lane lane = lanes.all().get(0);
     lane.start();
@@ -547,7 +547,7 @@ class CoordinatorRuntimeTest {
   }
 
   @Test
-  void wallClockJumpReloadsCoordinatorShardWithoutFiringItsTimer() {
+  void wallClockJumpMakesCoordinatorReloadItsState() {
     lead(3, 0);
     runtime.submit(
         3, (shard, nowMs, out) -> shard.wakeAtMs = nowMs + 50, error -> results.add("refused"));

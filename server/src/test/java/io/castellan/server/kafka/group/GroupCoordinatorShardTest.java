@@ -173,7 +173,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void doesNotExposeOffsetWhenAppendFails() {
+  void offsetIsNotVisibleIfItsLogAppendFails() {
     appendResult = ErrorCode.NOT_ENOUGH_REPLICAS;
     assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), commit("g", -1, 42, ""));
     assertNull(shard.offset("g", T0));
@@ -385,7 +385,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void offsetCommittedWhileGroupDeletionIsInFlightSurvivesTheDeletion() {
+  void offsetCommittedDuringGroupDeletionIsKept() {
     commit("g", -1, 7, "");
     AtomicReference<ErrorCode> deleted = new AtomicReference<>();
     CoordinatorRecordsAndResponses deletion = new CoordinatorRecordsAndResponses();
@@ -414,7 +414,7 @@ class GroupCoordinatorShardTest {
   }
 
   @Test
-  void groupOrTopicDeletionAlsoDeletesOffsetWhoseCommitIsInFlight() {
+  void deletingGroupOrTopicAlsoDeletesInFlightOffsetCommit() {
     commit("g", -1, 7, "");
     for (boolean byTopic : new boolean[] {false, true}) {
       CoordinatorRecordsAndResponses earlier = beginCommit(8);

@@ -82,7 +82,7 @@ class JoinGroupMetadataMemoryLimiterTest {
   }
 
   @Test
-  void admitsSmallJoinsAndUnchangedRejoinsWhenMemoryLimitIsReached() {
+  void smallJoinGroupIsAcceptedEvenAtMemoryLimit() {
     assertEquals(ErrorCode.NONE, join(firstShard, "a", largeMemberId, 99_990).error());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(16_000));
     assertEquals(ErrorCode.NONE, join(firstShard, "a", largeMemberId, 99_990).error());

@@ -45,7 +45,7 @@ class OffsetCommitRecordReplayerTest {
    * use the general codec. Both must return the committed offset correctly.
    */
   @Test
-  void readsEveryValueVersion() {
+  void readsEveryVersionOfOffsetCommitRecord() {
     for (int version = 0; version <= 4; version++) {
       for (String metadata : new String[] {"", "nöte", "long".repeat(2000)}) {
         replay(OffsetCommitRecordSerde.key("g", PARTITION), value(version, metadata));
@@ -93,7 +93,7 @@ class OffsetCommitRecordReplayerTest {
   }
 
   @Test
-  void replayAppliesTombstonesAndReusesTopicPartitionObjects() {
+  void replayedOffsetsOfDifferentGroupsShareOneTopicPartitionObject() {
     replay(OffsetCommitRecordSerde.key("a", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("b", PARTITION), value(3, ""));
     replay(OffsetCommitRecordSerde.key("c", PARTITION), value(3, ""));

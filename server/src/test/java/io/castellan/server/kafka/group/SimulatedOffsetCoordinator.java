@@ -82,7 +82,7 @@ public final class SimulatedOffsetCoordinator {
     drain();
   }
 
-  /** Runs a task on the shard. */
+  /** Runs a task on the simulated group coordinator shard, then runs all queued follow-up work. */
   public void submit(CoordinatorRuntime.Task<GroupCoordinatorShard> task) {
     runtime.submit(
         0,

@@ -65,9 +65,9 @@ final class ControllerPartitionState {
   @Nullable ElectionType requestedElection;
 
   /**
-   * The actions, such as an election or a leader epoch bump, that the in-flight partition state
-   * write carries out. Null if no write is in flight, or if the write is an ISR change requested by
-   * the leader.
+   * The reasons for the in-flight partition state write, such as a requested election or a leader
+   * epoch bump. Null if no write is in flight, or if the write is an ISR change requested by the
+   * leader.
    */
   @Nullable WriteTriggers pendingTriggers;
 

@@ -353,8 +353,8 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Handles a state that a leader wrote to ZooKeeper directly and announced with an ISR change
-   * notification.
+   * Handles a partition state that a leader wrote to ZooKeeper directly and announced with an ISR
+   * change notification.
    */
   public ControllerEventEffects onIsrChangeNotification(
       TopicPartition topicPartition, TopicAssignmentAndPartitionStates.VersionedState stored) {

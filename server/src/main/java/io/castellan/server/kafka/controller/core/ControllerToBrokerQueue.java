@@ -114,9 +114,9 @@ public final class ControllerToBrokerQueue {
     boolean metadataFirst;
 
     /**
-     * Whether the next LeaderAndIsr request should carry the unchanged partition states that a new
-     * controller resends. Such requests alternate with requests that carry changes, so that neither
-     * kind is starved.
+     * Whether the next LeaderAndIsr request should resend unchanged partition states, as a new
+     * controller does after a failover. Requests with unchanged states alternate with requests that
+     * carry changes, so that neither kind is starved.
      */
     boolean unchangedStatesDue;
 

@@ -56,8 +56,8 @@ public final class PartitionLeaderElectionManager {
    * Returns the status of a requested leader election for a partition, as an error code. May be
    * called before or after the election.
    *
-   * @return {@code ELECTION_NOT_NEEDED} if the partition has the desired leader. If the election
-   *     has already run, this code means that it succeeded
+   * @return {@code ELECTION_NOT_NEEDED} if the partition has the desired leader, so after the
+   *     election this code means success
    */
   public ErrorCode electionStatus(ElectionType type, TopicPartition topicPartition) {
     ControllerPartitionState partition = context.find(topicPartition);
@@ -75,8 +75,9 @@ public final class PartitionLeaderElectionManager {
   }
 
   /**
-   * Returns all partitions that need an election of this type: those not led by their preferred
-   * replica for a preferred election, and those without a leader for an unclean election.
+   * Returns all partitions that need an election of the given type. A preferred election is needed
+   * if the preferred replica is not the leader. An unclean election is needed if there is no
+   * leader.
    */
   public List<TopicPartition> partitionsNeedingElection(ElectionType type) {
     return partitions(partition -> isNeeded(type, partition));

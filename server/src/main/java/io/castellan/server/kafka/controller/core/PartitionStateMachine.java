@@ -204,9 +204,9 @@ final class PartitionStateMachine {
       return;
     }
     if (!found.state().equals(partition.pendingState)) {
-      // The stored state is not the one that this controller tried to write, so another ZooKeeper
-      // client changed the znode. An equal state would be no conflict: it could be the controller's
-      // own write, whose response was lost.
+      // The stored state differs from the one that this controller tried to write, so another
+      // ZooKeeper client changed the znode. (If the states were equal, this controller's write
+      // could have succeeded with only its response lost.)
       partition.onWriteFailed(true);
       // If the leader named in ZooKeeper may have lost records, it must not lead again with its old
       // leader epoch. In that case, send no LeaderAndIsr until the controller has written a new
@@ -341,9 +341,10 @@ final class PartitionStateMachine {
         continue;
       }
       if (partition.pendingState != null) {
-        // If the pending write is an ISR change that the leader requested, no LeaderAndIsr would
-        // normally follow it. But a broker that has just come online needs one for each partition
-        // that it hosts, so clear the flag that suppresses it.
+        // No LeaderAndIsr is normally sent after writing an ISR change that the leader requested.
+        // But a broker that has just come online needs LeaderAndIsr for each partition that it
+        // hosts. If such a broker hosts this partition, clear changedByLeader so that the request
+        // is sent.
         partition.changedByLeader &=
             partition.assignment.replicas().stream().noneMatch(brokerIds::contains);
       }

@@ -159,7 +159,8 @@ final class AssignorMemberLoadTracker {
   }
 
   /**
-   * Returns a snapshot of the members in descending order of load. Later moves do not reorder it.
+   * Returns a copy of the member list, sorted by descending number of assigned partitions. The copy
+   * is not re-sorted when partitions move later.
    */
   List<MemberLoad> mostLoadedFirst() {
     List<MemberLoad> ordered = new ArrayList<>(memberLoads);

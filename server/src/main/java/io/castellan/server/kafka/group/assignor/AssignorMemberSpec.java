@@ -22,7 +22,8 @@ public record AssignorMemberSpec(
     Set<TopicIdPartition> currentAssignment) {
 
   /**
-   * Returns the key by which members are ordered. For a static member it is stable across restarts.
+   * Returns the key by which the assignor sorts members. A static member uses its instance id, so
+   * it keeps its position after a restart.
    */
   String sortKey() {
     return instanceId == null ? memberId : instanceId;

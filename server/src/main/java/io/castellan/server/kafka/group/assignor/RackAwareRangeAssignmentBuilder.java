@@ -93,9 +93,9 @@ final class RackAwareRangeAssignmentBuilder {
   }
 
   /**
-   * Returns whether rack awareness can improve the assignment. It can only if the members are in
-   * different racks, and some member's rack is a preferred rack for some partitions but not for
-   * all.
+   * Returns whether rack awareness can improve the assignment. Two conditions must hold: the
+   * members are not all in one rack, and some member's rack is preferred by some partitions but not
+   * by all.
    */
   static boolean isRackAwarenessUseful(
       List<AssignorMemberSpec> members, List<Set<String>> preferredRacks) {
@@ -153,8 +153,9 @@ final class RackAwareRangeAssignmentBuilder {
 
   /**
    * Assigns a partition to a member in one of the partition's preferred racks, and returns whether
-   * that succeeded. If all members in those racks are full, tries to make space by moving another
-   * partition to a different one of its preferred racks.
+   * that succeeded. If all members in those racks already have their full share, tries to free one
+   * of them by moving a partition that it owns to another rack that is preferred for that
+   * partition.
    */
   private boolean assignRackLocal(int partition, Set<Rack> tried) {
     List<Rack> candidates = new ArrayList<>();

@@ -38,9 +38,8 @@ public final class SubscribedTopicMetadata {
   }
 
   /**
-   * Returns the preferred racks for each partition number, in a deterministic order. For number N,
-   * it counts per rack how many of the topics have a replica of partition N there. The racks with
-   * the highest count are preferred.
+   * Returns the preferred racks for each partition number, in a deterministic order. The preferred
+   * racks for number N are those that host partition N of the largest number of the given topics.
    *
    * @param copartitioned topics with equal partition counts
    */

@@ -27,12 +27,15 @@ final class ClassicGroupMetadata {
   @Nullable String leaderId;
 
   /**
-   * Tombstones for records that a group of another type may have left under this group id; empty
-   * once they are written.
+   * Tombstones that still have to be written. They delete the records of an earlier group that had
+   * the same id but a different type.
    */
   List<CoordinatorRecord> pendingTombstones = List.of();
 
-  /** The next timer deadline, never later than the earliest pending timeout. */
+  /**
+   * The time at which the group's timer must fire next. It is never later than the group's earliest
+   * pending timeout.
+   */
   long wakeAtMs = Long.MAX_VALUE;
 
   ClassicGroupMetadata(String id, int initialRebalanceDelayMs, long nowMs) {

@@ -34,7 +34,10 @@ public record ClassicJoinGroupResult(
         error, generation, protocolType, protocolName, leaderId, memberId, skip, members);
   }
 
-  /** Returns a copy that reports another member id as the leader. */
+  /**
+   * Returns a copy of this JoinGroup result that names another member as the group leader, so the
+   * recipient acts as a follower.
+   */
   ClassicJoinGroupResult asFollowerOf(String otherLeaderId) {
     return new ClassicJoinGroupResult(
         error, generation, protocolType, protocolName, otherLeaderId, memberId, false, List.of());

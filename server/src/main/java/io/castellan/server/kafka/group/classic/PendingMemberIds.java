@@ -31,7 +31,7 @@ final class PendingMemberIds {
     }
   }
 
-  /** Removes an id and returns whether it was pending. */
+  /** Removes a pending member id and returns whether it was present. */
   boolean remove(String id) {
     boolean wasPending = expiryMsById.remove(id) != null;
     chars -= wasPending ? id.length() : 0;

@@ -66,8 +66,8 @@ public final class GroupStateWriteQueue {
   /** Updates the target assignment if an update is due. */
   public interface AssignmentUpdater {
     /**
-     * Updates the group's assignment if that is due. Runs after a batch of group operations has
-     * changed the group's state and before their responses are sent.
+     * Recomputes the group's target assignment if needed. Runs after a batch of operations has
+     * changed the group's state, and before their responses are sent.
      */
     void run(long nowMs);
   }
@@ -120,9 +120,9 @@ public final class GroupStateWriteQueue {
   }
 
   /**
-   * Returns the tombstones that delete the whole group: the given ones, plus any that are still
-   * queued for the next write. Queued tombstones remove records such as those that a failed write
-   * may have left in the log.
+   * Returns all tombstones needed to delete the group: the given ones, plus those queued for the
+   * next log write. The queued ones cover records that a failed write may have left in the log, for
+   * example.
    *
    * @param tableTombstones the tombstones for the group's in-memory state
    */
@@ -151,7 +151,10 @@ public final class GroupStateWriteQueue {
     return !writing && recordsToPrepend.isEmpty();
   }
 
-  /** Adds a change of the group's state to the current write batch. */
+  /**
+   * Adds a group state change to the next log write, together with the action that undoes the
+   * change if the write fails.
+   */
   void recordChange(CoordinatorRecord record, Undo undo) {
     changes.add(new Change(record, undo));
   }

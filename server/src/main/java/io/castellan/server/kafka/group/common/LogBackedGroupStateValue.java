@@ -43,7 +43,10 @@ public final class LogBackedGroupStateValue<V> {
     return !table.isEmpty();
   }
 
-  /** Sets the value and writes it to the log, unless it is unchanged. */
+  /**
+   * Sets this piece of group state and writes it to the coordinator's log, unless the value is
+   * unchanged.
+   */
   public void put(V value) {
     table.put(ROW, value);
   }

@@ -23,8 +23,8 @@ public record ConsumerGroupOptions(
     List<ServerSideAssignor> assignors,
     MigrationPolicy migration) {
   /**
-   * A special value for the assignment interval, which means one millisecond per group member, up
-   * to one second.
+   * A special value for the assignment interval that scales the interval with the group size: one
+   * millisecond per member, up to one second.
    */
   public static final int INTERVAL_BY_GROUP_SIZE = -1;
 

@@ -17,7 +17,7 @@ public record DescribedConsumerGroup(
     String state, int epoch, int targetEpoch, String assignor, List<Member> members) {
 
   /**
-   * A described member.
+   * A member of a consumer group, as ConsumerGroupDescribe reports it.
    *
    * @param epoch the member epoch
    * @param topics the subscribed topic names

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 public record DescribedShareGroup(String state, int epoch, int targetEpoch, List<Member> members) {
 
   /**
-   * A described member.
+   * A member of a share group, as ShareGroupDescribe reports it.
    *
    * @param epoch the member epoch
    * @param topics the subscribed topic names

@@ -305,9 +305,9 @@ public final class ShareGroup implements ModernGroup {
   }
 
   /**
-   * Returns true while a log write is in flight or the group has share partition state, which keeps
-   * the group from being deleted automatically. An empty group with share partition state therefore
-   * stays until an admin deletes it.
+   * Returns whether the group must not be deleted automatically. That is the case while a log write
+   * is in flight or the group has share partition state. An empty group with such state stays until
+   * an admin deletes it.
    */
   @Override
   public boolean hasPendingMembers() {

@@ -110,9 +110,10 @@ final class ShareGroupRecordSerde {
   }
 
   /**
-   * Serializes the record that tracks which partitions have share state. The record format lists
-   * the topics being deleted, but not their partitions. Castellan stores those partitions in the
-   * record's list of initializing topics, so that Apache Kafka can still load the record.
+   * Serializes the record that tracks which partitions have share state. Apache Kafka's record
+   * format lists the topics being deleted, but has no field for their partitions. To stay
+   * compatible with that format, Castellan stores those partitions in the record's list of
+   * initializing topics.
    */
   static CoordinatorRecord statePartitionMetadata(
       String groupId, @Nullable ShareStatePartitionMetadata row) {

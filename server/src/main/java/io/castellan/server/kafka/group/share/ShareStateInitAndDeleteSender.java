@@ -107,8 +107,8 @@ final class ShareStateInitAndDeleteSender {
 
   private boolean onProgress(ShareStatePartitionMetadata after) {
     if (after.equals(stateMetadata())) {
-      // The share coordinator's response did not finish initializing or deleting any topic's state.
-      // The request will be sent again after the backoff.
+      // The share coordinator's response changed nothing: no topic finished initialization or
+      // deletion. The request will be sent again after the backoff.
       return false;
     }
     nextAttemptMs = 0;

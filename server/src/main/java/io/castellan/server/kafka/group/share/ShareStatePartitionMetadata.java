@@ -38,14 +38,14 @@ record ShareStatePartitionMetadata(
     return hasNoPendingChanges() && initialized.isEmpty();
   }
 
-  /** Returns whether no initialization or deletion is pending. */
+  /** Returns whether no share partition state is waiting to be initialized or deleted. */
   boolean hasNoPendingChanges() {
     return initializing.isEmpty() && deleting.isEmpty();
   }
 
   /**
-   * Returns whether the partition is neither initialized nor initializing, and its topic has no
-   * pending deletion.
+   * Returns whether a share partition's state still has to be initialized. That is the case if
+   * initialization has not started and the topic's state is not being deleted.
    */
   boolean needsInitialization(Uuid topicId, int partition) {
     return !has(initialized, topicId, partition)
@@ -88,9 +88,9 @@ record ShareStatePartitionMetadata(
   }
 
   /**
-   * Returns a copy with the given partitions marked as initialized. A topic's partitions are marked
-   * only together: if any partition that awaits initialization is missing from the argument, the
-   * topic is left unchanged.
+   * Returns a copy of this share group metadata in which the given partitions are marked as
+   * initialized. This is all or nothing per topic: a topic is updated only if all of its
+   * initializing partitions are given.
    */
   ShareStatePartitionMetadata markInitialized(Set<TopicIdPartition> partitions) {
     ShareStatePartitionMetadata after = this;

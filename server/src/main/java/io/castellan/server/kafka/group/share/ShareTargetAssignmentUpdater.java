@@ -33,8 +33,8 @@ final class ShareTargetAssignmentUpdater {
   }
 
   /**
-   * Records that members, subscriptions or initialized partitions changed, so the group epoch must
-   * be bumped.
+   * Notes that the group epoch must be bumped, after a change to the members, their subscriptions
+   * or the initialized share partitions.
    */
   void onChange() {
     changed = true;

@@ -53,8 +53,8 @@ final class ConfiguredStreamsTopologyCache {
   }
 
   /**
-   * Returns a hash of the metadata of the topology's topics, as of the last time the topology was
-   * resolved.
+   * Returns a hash of the metadata of the topics that the topology uses. The hash was computed when
+   * the topology was last checked against the cluster's topics.
    */
   long hash() {
     return hash;

@@ -26,7 +26,7 @@ public record DescribedStreamsGroup(
     List<Member> members) {
 
   /**
-   * A described member.
+   * A member of a streams group, as StreamsGroupDescribe reports it.
    *
    * @param assignment the current assignment
    * @param target the target assignment

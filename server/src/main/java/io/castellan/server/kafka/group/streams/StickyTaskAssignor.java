@@ -250,10 +250,11 @@ final class StickyTaskAssignor {
   }
 
   /**
-   * Moves standby tasks so that each task's hosts cover more distinct client tag values (such as
-   * zones), and returns whether any task moved. The caller alternates between this method and
-   * {@link #balanceStandbys}. That loop terminates, because each move here adds a distinct value
-   * and balancing never removes one.
+   * Moves standby tasks so that the copies of each task span more distinct client tag values, such
+   * as zones. Returns whether any task moved.
+   *
+   * <p>The caller alternates between this method and {@link #balanceStandbys}. That loop
+   * terminates, because each move here increases the spread and balancing never reduces it.
    */
   private boolean spreadStandbysAcrossTags() {
     boolean moved = false;

@@ -167,8 +167,9 @@ final class StreamsAssignmentReconciler {
   }
 
   /**
-   * Returns whether the member may still hold a task that it must revoke. That is assumed if its
-   * heartbeat lists such a task in the role being revoked, or omits the owned tasks altogether.
+   * Returns whether the member may still hold one of the tasks that it must revoke. This is true if
+   * its heartbeat still lists such a task in the same role (active, standby or warm-up), or does
+   * not list its owned tasks at all.
    */
   private static boolean ownsAny(
       @Nullable Map<TaskId, StreamsTaskRole> owned,

@@ -10,7 +10,7 @@ public final class StreamsGroupException extends Exception {
 
   /** Creates an exception with an error code and a human-readable message. */
   public StreamsGroupException(ErrorCode code, String message) {
-    // no stack trace, because rejecting a request is a normal outcome
+    // Omit the stack trace, because rejecting a request is a normal outcome.
     super(message, null, false, false);
     this.code = code;
   }

@@ -30,7 +30,7 @@ public record StreamsGroupStatus(Code code, String detail) {
       this.code = (byte) code;
     }
 
-    /** Returns the code used on the wire. */
+    /** Returns the numeric status code that is sent in StreamsGroupHeartbeat responses. */
     public byte code() {
       return code;
     }

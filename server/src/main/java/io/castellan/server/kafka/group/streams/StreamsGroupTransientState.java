@@ -7,8 +7,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a streams group that is not written to the log, apart from the member timeouts. A
- * new coordinator rebuilds it from heartbeats. Owned by its group.
+ * The in-memory state of a streams group that is never written to the log. A new coordinator
+ * rebuilds it from heartbeats. Member timeouts are tracked separately. Owned by its group.
  */
 final class StreamsGroupTransientState {
   /** The end of the initial rebalance delay; 0 if it is not running. */
@@ -20,7 +20,10 @@ final class StreamsGroupTransientState {
    */
   long nextAssignmentMs;
 
-  /** Incremented whenever the mapping of endpoints to partitions may have changed. */
+  /**
+   * Incremented whenever the partitions served by the members' interactive query endpoints may have
+   * changed.
+   */
   int endpointEpoch;
 
   /** The member that requested an application shutdown, or null. */
@@ -59,7 +62,7 @@ final class StreamsGroupTransientState {
     return byTask;
   }
 
-  /** Removes the offsets that a member reported. */
+  /** Forgets the task offsets and changelog end offsets that a member reported. */
   void clearOffsets(String memberId) {
     offsets.remove(memberId);
     endOffsets.remove(memberId);

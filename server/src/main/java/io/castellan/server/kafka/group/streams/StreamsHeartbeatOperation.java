@@ -196,7 +196,8 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
     MemberMetadata member = group.tables.members.get(memberId);
     StreamsMemberAssignment before = group.tables.currentAssignmentOf(memberId);
     if (member == null || before.epoch() == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
-      // Another group operation that shares this heartbeat's log write has removed the member.
+      // The member was removed by another operation that is batched into the same log write as this
+      // heartbeat.
       throw new StreamsGroupException(
           ErrorCode.UNKNOWN_MEMBER_ID,
           "Member " + memberId + " is not a member of group " + group.id + ".");

@@ -69,7 +69,9 @@ final class StreamsHeartbeatResponseBuilder {
             sendTasks ? tasks(StreamsTaskRole.ACTIVE) : null,
             sendTasks ? tasks(StreamsTaskRole.STANDBY) : null,
             sendTasks ? tasks(StreamsTaskRole.WARMUP) : null,
-            false, // Castellan does not store topology descriptions.
+            // Never ask the client for a topology description, because Castellan does not store
+            // them.
+            false,
             endpointEpoch,
             endpointEpoch == request.body().endpointInformationEpoch()
                 ? null

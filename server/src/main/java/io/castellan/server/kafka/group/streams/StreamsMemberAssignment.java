@@ -25,7 +25,7 @@ public record StreamsMemberAssignment(
   static final StreamsMemberAssignment NONE =
       new StreamsMemberAssignment(0, -1, StreamsMemberReconciliationState.STABLE, none(), none());
 
-  /** Makes immutable copies of the maps. */
+  /** Makes immutable copies of the assigned tasks and the tasks pending revocation. */
   public StreamsMemberAssignment {
     assigned = Collections.unmodifiableSortedMap(new TreeMap<>(assigned));
     pendingRevocation = Collections.unmodifiableSortedMap(new TreeMap<>(pendingRevocation));

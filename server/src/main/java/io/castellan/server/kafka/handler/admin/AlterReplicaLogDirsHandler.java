@@ -35,7 +35,7 @@ public final class AlterReplicaLogDirsHandler
   /**
    * Creates the handler.
    *
-   * @param mover performs the moves
+   * @param mover moves replicas between log directories
    * @param cluster looks up partitions that this broker does not host
    */
   public AlterReplicaLogDirsHandler(

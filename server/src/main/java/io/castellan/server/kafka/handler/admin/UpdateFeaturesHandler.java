@@ -131,7 +131,7 @@ public final class UpdateFeaturesHandler
       return e.error();
     }
     if (ClusterFeatures.FIXED_LEVELS.containsKey(change.feature())) {
-      // This feature's level is fixed in Castellan, so the update has nothing to store.
+      // Castellan always runs this feature at one fixed level, so there is nothing to store.
       return new KafkaAdminApiError(ErrorCode.NONE, null);
     }
     if (change.level() < 1) {

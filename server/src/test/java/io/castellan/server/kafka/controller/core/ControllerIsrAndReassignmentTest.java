@@ -102,7 +102,7 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
-  void adoptsIsrWrittenDirectlyByLeader() {
+  void controllerAdoptsIsrThatLeaderWroteToZooKeeper() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     lastOutput =
         controller.onIsrChangeNotification(
@@ -141,7 +141,7 @@ final class ControllerIsrAndReassignmentTest {
    * 3.3 proposes no more ISR changes until the leader epoch is bumped.
    */
   @Test
-  void bumpsLeaderEpochWhenRejectingIsrChangeFromOlderApacheKafkaLeader() {
+  void rejectingIsrChangeFromOlderBrokerVersionBumpsLeaderEpoch() {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     controller.onControlledShutdown(2);
     IsrChangeRequest request =
@@ -470,7 +470,7 @@ final class ControllerIsrAndReassignmentTest {
    * controller is still writing a new replica assignment.
    */
   @Test
-  void cancellingReassignmentKeepsNewReplicaIfIsrConcurrentlyShrankToIt() {
+  void cancellingReassignmentKeepsAddedReplicaThatBecomesSoleIsrMember() {
     start(brokers(1, 2, 4), List.of(1), state(1, 5, 1));
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);

@@ -66,7 +66,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void stalledElectionAndTopicDeletionAreReportedWithTheOfflineBroker() {
+  void reportsOfflineBrokerThatBlocksElectionOrTopicDeletion() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     assertEquals(
         List.of(
@@ -84,7 +84,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void stalledReassignmentIsReportedWithTheOfflineBroker() {
+  void reportsOfflineBrokerThatBlocksReassignment() {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 12)));
     applyToImage(controller.onReassignment(T0, List.of(2)));
     applyToImage(controller.onTopicWritten("t", 1));
@@ -163,7 +163,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void afterBrokerFailurePartitionsNeedingNewLeaderAreWrittenToZooKeeperFirst() {
+  void brokerFailureTriggersLeaderElectionsBeforeIsrShrinks() {
     TopicAssignmentAndPartitionStates topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
     Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new TreeMap<>();
@@ -271,7 +271,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void electsReplicaWithPossibleDataLossWhenNoOtherIsEligible() {
+  void electsReplicaThatMayHaveLostDataAsLastResort() {
     PartitionStateZnode lastIsrMember = state(-1, 5, 1);
     start(brokers(2), List.of(topicWithState("t", List.of(1, 2), lastIsrMember, 12)));
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
@@ -302,7 +302,7 @@ final class ControllerStateMachineTest {
    * Before KIP-497, leaders write the ISR to ZooKeeper themselves and notify the controller later.
    */
   @Test
-  void removesReplicaWithPossibleDataLossFromIsrDespiteZnodeVersionConflict() {
+  void replicaThatMayHaveLostDataLeavesIsrDespiteWriteConflict() {
     Map<Integer, BrokerImage> brokers = brokers(1, 2, 3);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     start(brokers, List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
@@ -389,7 +389,7 @@ final class ControllerStateMachineTest {
    * partition that is missing from its first LeaderAndIsr request.
    */
   @Test
-  void firstLeaderAndIsrToNewBrokerIncludesPartitionsAwaitingElection() {
+  void newBrokerReceivesLeaderAndIsrEvenForLeaderlessPartitions() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     ControllerEventEffects output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
     assertEquals(
@@ -411,7 +411,7 @@ final class ControllerStateMachineTest {
   }
 
   @Test
-  void adoptsStoredStateIfStateZnodeOfNewPartitionAlreadyExists() {
+  void newPartitionUsesLeaderFromAlreadyExistingStateZnode() {
     start(brokers(1, 2), List.of());
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerEventEffects output =

@@ -127,7 +127,7 @@ final class ControllerToBrokerQueueTest {
   }
 
   @Test
-  void changedPartitionsAreSentBeforeBacklogOfUnchangedPartitionStates() {
+  void sendsChangedPartitionStatesBeforeUnchangedOnes() {
     queue.addFullMetadata(List.of(topic(3)));
     for (int i = 0; i < 2 * ControllerToBrokerQueue.MAX_UNCHANGED_STATES_PER_REQUEST; i++) {
       queue.addUnchangedState(leaderAndIsr(new TopicPartition("u", i), 3, false));

@@ -47,8 +47,8 @@ final class ControllerToBrokerQueuesTest {
   }
 
   /**
-   * The topic was removed while there was no controller, or before the previous one had notified
-   * all brokers.
+   * Covers a topic that was deleted while there was no controller, or before the previous
+   * controller had notified all brokers.
    */
   @Test
   void newControllerTellsEveryBrokerAboutTopicsDeletedBeforeFailover() {

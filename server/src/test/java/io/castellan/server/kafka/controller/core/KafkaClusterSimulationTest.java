@@ -61,8 +61,9 @@ final class KafkaClusterSimulationTest {
 
   /**
    * Checks the simulation itself: each injected bug must make at least one random seed fail. Most
-   * bugs are found within a few seeds. Accepting requests from a stale controller takes many seeds
-   * to detect, because that controller usually sends the same requests as the new one.
+   * bugs are found within a few seeds. The bug in which brokers accept requests from a stale
+   * controller needs many seeds, because a stale controller usually sends the same requests as the
+   * new one.
    */
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")

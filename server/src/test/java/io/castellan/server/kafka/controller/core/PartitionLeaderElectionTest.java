@@ -14,7 +14,7 @@ final class PartitionLeaderElectionTest {
   private static final List<Integer> REPLICAS = List.of(2, 0, 1);
 
   @Test
-  void partitionStateIsStableOnlyIfNoElectionOrIsrChangeIsDue() {
+  void electionRulesLeaveStablePartitionStateUnchanged() {
     int stableCount = 0;
     for (List<Integer> online : subsets()) {
       for (List<Integer> notShuttingDown : subsets()) {

@@ -56,7 +56,10 @@ final class SimulatedIdempotentProducer {
     return isSequenced(record) && record % RECORDS_PER_TRANSACTION == 0;
   }
 
-  /** Returns the record value of the marker that ends the given record's transaction. */
+  /**
+   * Returns the number that represents the end marker of the given record's transaction. The
+   * simulation represents records and markers as numbers.
+   */
   static long markerOf(long record) {
     return (record + RECORDS_PER_TRANSACTION - 1)
         / RECORDS_PER_TRANSACTION

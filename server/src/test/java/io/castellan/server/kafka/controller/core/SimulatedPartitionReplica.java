@@ -69,7 +69,7 @@ final class SimulatedPartitionReplica {
     log.truncate(flushedOffset + random.nextInt((int) (log.logEndOffset() - flushedOffset) + 1));
   }
 
-  /** Stops leading or following. */
+  /** Makes this replica stop acting as leader or follower. */
   void stop() {
     leader = PartitionImage.NO_LEADER;
     fetchState = null;

@@ -41,8 +41,8 @@ final class SimulatedZkMetadataStore {
   }
 
   /**
-   * Notifies all watchers of a change. The event is a topic name or the name of a collection such
-   * as "brokers".
+   * Notifies all watchers of a simulated ZooKeeper change. The event names what changed: a topic,
+   * or a set of znodes such as "brokers".
    */
   void notifyWatchers(Object event) {
     List.copyOf(watchers).forEach(watcher -> watcher.accept(event));

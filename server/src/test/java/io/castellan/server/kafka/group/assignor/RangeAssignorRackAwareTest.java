@@ -71,7 +71,7 @@ class RangeAssignorRackAwareTest {
   }
 
   @Test
-  void assignmentIsBalancedCopartitionedAndStickyForRandomRacks() {
+  void assignmentStaysBalancedAndStickyForRandomRackLayouts() {
     for (int seed = 0; seed < 1000; seed++) {
       Random random = new Random(seed);
       String description = "seed " + seed;

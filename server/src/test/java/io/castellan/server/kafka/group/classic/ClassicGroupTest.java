@@ -239,7 +239,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void followerGetsFullSessionTimeoutToRejoinAfterLeaderExpires() {
+  void memberCanRejoinAfterGroupLeaderExpiresDuringSync() {
     ClassicJoinGroupResult leader = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
     join(leader.memberId());
@@ -394,7 +394,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void duringRebalanceNewMembersCanFillGroupBeforeOldMemberRejoins() {
+  void existingMemberIsRejectedIfNewMembersFillGroupDuringRebalance() {
     ClassicJoinGroupResult first = stableLeader();
     List<ResponseHolder<ClassicJoinGroupResult>> newcomers = new ArrayList<>();
     for (int i = 0; i < 5; i++) {
@@ -413,7 +413,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void afterGroupMaxSizeIsLoweredMemberThatRejoinsLastIsRejected() {
+  void loweringGroupMaxSizeRejectsLastMemberToRejoin() {
     ClassicJoinGroupResult first = stableLeader();
     ResponseHolder<ClassicJoinGroupResult> second = join("");
     first = join(first.memberId()).get();
@@ -459,7 +459,7 @@ class ClassicGroupTest {
   }
 
   @Test
-  void newMemberStillJoinsWhenStoringRejoinedStaticMemberFails() {
+  void failedRejoinOfStaticMemberDoesNotBlockNewMember() {
     ClassicJoinGroupResult first = join(request("", "i1", "range")).get();
     syncStatic(first, "i1", Map.of());
     holdStores = true;

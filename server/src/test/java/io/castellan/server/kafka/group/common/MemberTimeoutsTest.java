@@ -29,7 +29,7 @@ class MemberTimeoutsTest {
   }
 
   @Test
-  void memberGetsNewRebalanceTimeoutIfItHeartbeatsAfterTheOldOneExpired() {
+  void lateHeartbeatRestartsExpiredRebalanceTimeout() {
     join("m", 10_000);
     timeouts.onReconciled("m", STABLE, REVOKING, 100);
     assertEquals(List.of("m"), timeouts.pollExpired(100));

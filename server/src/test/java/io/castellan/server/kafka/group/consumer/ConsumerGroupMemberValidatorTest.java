@@ -103,8 +103,8 @@ class ConsumerGroupMemberValidatorTest {
         Set.of(), fixture.heartbeat("other", null, second, fixture.allPartitions).assignment());
 
     assertEquals(second, fixture.heartbeat("m", null, first, foreign).epoch());
-    // The previous epoch is accepted only if the member claims no partitions outside its
-    // assignment.
+    // A heartbeat with the previous member epoch is accepted only if the member claims no
+    // partitions outside its assignment.
     assertEquals(
         ErrorCode.FENCED_MEMBER_EPOCH, fixture.heartbeat("m", null, first, foreign).error());
     assertEquals(ErrorCode.NONE, fixture.heartbeat("m", null, first).error());

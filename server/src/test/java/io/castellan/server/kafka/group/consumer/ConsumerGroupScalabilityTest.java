@@ -69,7 +69,7 @@ class ConsumerGroupScalabilityTest {
    * changes. The test limits the average number of bytes allocated per heartbeat.
    */
   @Test
-  void heartbeatsAllocateFewBytesWhileMembersOfLargeGroupAreReplaced() {
+  void heartbeatsAllocateLittleMemoryDuringMemberChurnInLargeGroup() {
     StableGroupFixture fixture = new StableGroupFixture(LARGE_GROUP_SIZE, LARGE_GROUP_SIZE);
     long bytes = fixture.bytesPerHeartbeatUnderChurn(5);
     assertTrue(bytes < 30_000, "bytes allocated per heartbeat: " + bytes);

@@ -63,8 +63,8 @@ final class ConsumerGroupSimulator {
   long nowMs = 1_000_000;
 
   /**
-   * The number of regular expressions that one simulated resolution request matches against the
-   * topics before it times out.
+   * How many regular expressions the simulated resolver finishes per request. The remaining ones
+   * are treated as timed out.
    */
   int regexResolutionLimit = Integer.MAX_VALUE;
 
@@ -162,7 +162,7 @@ final class ConsumerGroupSimulator {
     return List.copyOf(log.values());
   }
 
-  /** Creates a shard that has not loaded any records. */
+  /** Creates an empty group coordinator shard that has not replayed any log records. */
   GroupCoordinatorShard newShard() {
     ClassicGroupFactory classicFactory =
         new ClassicGroupFactory(

@@ -171,7 +171,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void memberLeavingBeforeItsJoinIsWrittenHasNoAssignmentAfterReplay() {
+  void logReplayRestoresNoAssignmentForMemberThatLeftWhileJoining() {
     heartbeat("a", 0);
     heartbeat("b", 0);
     heartbeat("b", -1);
@@ -236,7 +236,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void deletingGroupAlsoTombstonesRecordsOfTimedOutMemberJoin() {
+  void deletingGroupAlsoDeletesMemberWhoseJoinWriteTimedOut() {
     heartbeat("a", 0);
     Set<Bytes> keys = keys(appends.element().records());
     completeAppend(ErrorCode.REQUEST_TIMED_OUT);
@@ -329,7 +329,7 @@ class ShareGroupCoordinatorTest {
   }
 
   @Test
-  void everyPartitionHasMemberAndEveryMemberHasPartitionDespiteAppendFailures() {
+  void assignmentCoversAllPartitionsAndMembersDespiteLogWriteFailures() {
     for (int seed = 0; seed < 50; seed++) {
       Random random = new Random(seed);
       log.clear();

@@ -29,7 +29,7 @@ class ShareGroupSimulationTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void allPartitionsGetAssignedAndShareConsumersNeverLoseProgress(long seed) {
+  void shareConsumersNeverLoseProgressUnderRandomFaults(long seed) {
     ShareGroupSimulator simulator = new ShareGroupSimulator(seed);
     List<SimulatedShareConsumer> members = new ArrayList<>();
     int deletions = 0;

@@ -101,8 +101,8 @@ final class ShareGroupSimulator {
   // ---- group coordinator ----
 
   /**
-   * The share coordinator client of one group coordinator. Responses are dropped after that
-   * coordinator is replaced.
+   * The client through which one group coordinator calls the share coordinator. Responses are
+   * dropped once that group coordinator has failed over.
    */
   private final class RecordingStateClient implements ShareGroupStateClient {
     private final SharePartitionStateInitializer delegate =

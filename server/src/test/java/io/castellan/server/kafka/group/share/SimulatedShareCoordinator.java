@@ -108,7 +108,7 @@ final class SimulatedShareCoordinator implements ShareStatePersister {
     }
   }
 
-  /** Delivers one request. */
+  /** Delivers one pending request to the simulated share coordinator. */
   void step() {
     if (!inFlight.isEmpty()) {
       inFlight.remove(0).run();

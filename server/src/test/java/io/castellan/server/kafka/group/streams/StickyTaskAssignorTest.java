@@ -269,7 +269,7 @@ class StickyTaskAssignorTest {
         List.of(subtopology("0", 12, true));
     Map<String, SortedMap<TaskId, StreamsTaskRole>> assignment = new HashMap<>();
     for (int zones : new int[] {1, 2}) {
-      // in the first round all processes are in the same zone
+      // The first round puts all processes in one zone, and the second spreads them over two zones.
       List<MemberSpec> members = new ArrayList<>();
       for (int i = 0; i < 6; i++) {
         Map<TaskId, StreamsTaskRole> previous = assignment.getOrDefault("m" + i, new TreeMap<>());

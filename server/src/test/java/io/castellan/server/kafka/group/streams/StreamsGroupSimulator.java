@@ -79,8 +79,8 @@ final class StreamsGroupSimulator {
   }
 
   /**
-   * A stub for the group's coordinator shard that schedules no timers; {@link #advanceTime} polls
-   * the group instead.
+   * A stub coordinator shard that schedules no timers. Instead, {@link #advanceTime} checks the
+   * group's deadlines directly.
    */
   private static final class NoOpShardHandle implements ModernGroup.ShardHandle {
     @Override
@@ -157,7 +157,7 @@ final class StreamsGroupSimulator {
     }
   }
 
-  /** Completes all pending appends. */
+  /** Completes all pending appends to the simulated coordinator log. */
   void commitAll() {
     while (!appends.isEmpty()) {
       commitAppend();

@@ -389,7 +389,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void staticMemberStillExpiresIfLogWriteOfItsRejoinFails() {
+  void staticMemberStillExpiresAfterFailedRejoin() {
     send(join("a", "one", 0));
     send(heartbeat("a", "one", -2, null));
     simulator.send(join("a2", "one", 0), response -> {});
@@ -405,7 +405,7 @@ class StreamsGroupTest {
   }
 
   @Test
-  void deletingGroupAlsoTombstonesRecordsOfTimedOutMemberJoin() {
+  void deletingGroupAlsoDeletesMemberWhoseJoinWriteTimedOut() {
     simulator.send(join("a", null, 0), response -> {});
     simulator.timeOutNextAppend();
 

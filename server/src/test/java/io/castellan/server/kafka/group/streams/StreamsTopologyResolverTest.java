@@ -175,7 +175,7 @@ class StreamsTopologyResolverTest {
   }
 
   @Test
-  void largestUpstreamInputDeterminesPartitionCount() throws StreamsGroupException {
+  void repartitionTopicGetsPartitionCountOfLargestUpstreamTopic() throws StreamsGroupException {
     Subtopology last = subtopology("0", List.of(), List.of(topic("c", 0)), List.of(), List.of());
     Subtopology middle =
         subtopology("1", List.of("small"), List.of(topic("b", 0)), List.of("c"), List.of());
