@@ -110,9 +110,9 @@ public final class Castellan {
 
   private static void run(CommandLine commandLine) throws Exception {
     long startNanos = System.nanoTime();
-    EnvironmentConfigLoader fromEnv =
+    EnvVarConfigLoader fromEnv =
         commandLine.fromEnv()
-            ? EnvironmentConfigLoader.load(commandLine, System.getenv(), systemProperties())
+            ? EnvVarConfigLoader.load(commandLine, System.getenv(), systemProperties())
             : null;
     ServerConfig config =
         fromEnv == null

@@ -22,8 +22,8 @@ final class ConfigCheckCommand {
     List<String> warnings = new ArrayList<>();
     ServerConfig config;
     if (commandLine.fromEnv()) {
-      EnvironmentConfigLoader loader =
-          EnvironmentConfigLoader.load(commandLine, environment, systemProperties);
+      EnvVarConfigLoader loader =
+          EnvVarConfigLoader.load(commandLine, environment, systemProperties);
       config = loader.config();
       lines.addAll(loader.describe());
       warnings.addAll(config.warnings());

@@ -5,8 +5,6 @@ import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
-import io.castellan.server.config.InitialScramUsers;
-import io.castellan.server.config.InitialTopic;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.TlsSettings;

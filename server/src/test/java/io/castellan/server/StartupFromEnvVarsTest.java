@@ -249,8 +249,8 @@ class StartupFromEnvVarsTest {
                 .replace("$ZOOKEEPER", Integer.toString(zooKeeperPort))
                 .replace("$CLIENT", Integer.toString(clientPort))
                 .replace("$OTHER", Integer.toString(otherPort)));
-    EnvironmentConfigLoader loader =
-        new EnvironmentConfigLoader(
+    EnvVarConfigLoader loader =
+        new EnvVarConfigLoader(
             List.of(), environment, container.systemProperties(), container.root());
     loader.writeFiles();
     ServerConfig config = loader.config();

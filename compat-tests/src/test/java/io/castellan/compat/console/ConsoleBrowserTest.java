@@ -95,16 +95,16 @@ class ConsoleBrowserTest {
 
   private static Path downloads;
   private static SecuredConsoleCluster cluster;
-  private static Browser browser;
+  private static HeadlessBrowser browser;
   private static Admin admin;
   private static KafkaProducer<String, String> producer;
 
   @BeforeAll
   static void startClusterAndLogIn(@TempDir Path directory) throws Exception {
-    assumeTrue(Browser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
     cluster = new SecuredConsoleCluster(directory);
     downloads = directory.resolve("downloads");
-    browser = new Browser(directory.resolve("browser"), downloads);
+    browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
     admin = Admin.create(cluster.clientConfig());
     producer =
         new KafkaProducer<>(cluster.clientConfig(), new StringSerializer(), new StringSerializer());
@@ -428,7 +428,7 @@ class ConsoleBrowserTest {
         () -> partitions("orders").stream().allMatch(p -> p.replicas().get(0).equals(p.leader())));
   }
 
-  private static Browser open(String page) {
+  private static HeadlessBrowser open(String page) {
     return browser.open(cluster.consoleUrl(1) + page);
   }
 

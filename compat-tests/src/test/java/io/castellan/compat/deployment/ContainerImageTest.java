@@ -40,7 +40,7 @@ class ContainerImageTest {
   @ParameterizedTest
   @ValueSource(strings = {"1000:1000", "54321:54321"})
   void containerWithReadOnlyRootFileSystemKeepsDataAcrossRestart(String user) throws Exception {
-    ContainerSpec spec = new ContainerSpec(image, directory, "castellan");
+    DockerRunOptions spec = new DockerRunOptions(image, directory, "castellan");
     spec.user = user;
     spec.readOnlyRoot = true;
     spec.reportMemoryLimit(512 << 20);
@@ -75,10 +75,10 @@ class ContainerImageTest {
 
   @Test
   void zooKeeperAndBrokerContainersStoreDataAtConfluentVolumePaths() throws Exception {
-    ContainerSpec zooKeeper = new ContainerSpec(image, directory, "zookeeper");
+    DockerRunOptions zooKeeper = new DockerRunOptions(image, directory, "zookeeper");
     zooKeeper.setVariables("ZOOKEEPER_CLIENT_PORT=2181");
     Path snapshots = zooKeeper.addVolume("/var/lib/zookeeper/data");
-    ContainerSpec broker = new ContainerSpec(image, directory, "kafka");
+    DockerRunOptions broker = new DockerRunOptions(image, directory, "kafka");
     broker.setVariables(
         """
         KAFKA_ZOOKEEPER_CONNECT=zookeeper:2181
@@ -124,7 +124,7 @@ class ContainerImageTest {
     for (Map.Entry<String, YamlNode> entry :
         YamlNode.parse(Files.readString(file)).get("services").entries().entrySet()) {
       YamlNode service = entry.getValue();
-      ContainerSpec spec = new ContainerSpec(image, directory, entry.getKey());
+      DockerRunOptions spec = new DockerRunOptions(image, directory, entry.getKey());
       service.get("environment").entries().forEach((k, v) -> spec.environment.put(k, v.text()));
       spec.readOnlyRoot = Boolean.parseBoolean(service.get("read_only").text());
       service.get("volumes").texts().forEach(volume -> spec.addVolume(volume.split(":", -1)[1]));

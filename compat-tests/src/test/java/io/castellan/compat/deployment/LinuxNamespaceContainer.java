@@ -24,14 +24,14 @@ final class LinuxNamespaceContainer {
           .resolve("compat-tests/src/test/resources/io/castellan/compat/deployment")
           .resolve("run-container.sh");
 
-  private final ContainerSpec spec;
+  private final DockerRunOptions spec;
   private final ContainerNetwork network;
   private final String namespace;
   private final Path log;
   private final Process unshare;
 
   /** Starts a container with a new IP address and a new writable layer. */
-  LinuxNamespaceContainer(ContainerSpec spec, ContainerNetwork network) throws IOException {
+  LinuxNamespaceContainer(DockerRunOptions spec, ContainerNetwork network) throws IOException {
     this.spec = spec;
     this.network = network;
     namespace = network.attach(spec.names);

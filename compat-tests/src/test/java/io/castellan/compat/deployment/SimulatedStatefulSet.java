@@ -53,7 +53,7 @@ final class SimulatedStatefulSet {
    */
   LinuxNamespaceContainer start(int ordinal) throws IOException {
     String name = "castellan-" + ordinal;
-    ContainerSpec spec = new ContainerSpec(ContainerImage.get(), directory, name);
+    DockerRunOptions spec = new DockerRunOptions(ContainerImage.get(), directory, name);
     spec.names.add(name + "." + POD_DOMAIN);
     spec.environment.putAll(chart.environment(name, ContainerNetwork.HOST_ADDRESS));
     spec.command = chart.container().get("args").texts();
@@ -86,7 +86,7 @@ final class SimulatedStatefulSet {
     }
   }
 
-  private void mountVolume(ContainerSpec spec, String name, String path) throws IOException {
+  private void mountVolume(DockerRunOptions spec, String name, String path) throws IOException {
     YamlNode volume = withName(chart.podSpec().get("volumes"), name);
     if (volume.get("emptyDir").exists()) {
       spec.addEmptyDirectory(path);

@@ -45,11 +45,11 @@ class TestcontainersStartupTest {
       KAFKA_LISTENER_SECURITY_PROTOCOL_MAP=BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
       """;
 
-  private final ContainerSpec spec;
+  private final DockerRunOptions spec;
   private final ContainerNetwork network;
 
   TestcontainersStartupTest(@TempDir Path directory) throws IOException {
-    spec = new ContainerSpec(ContainerImage.get(), directory, "3f2a9c1b7d4e");
+    spec = new DockerRunOptions(ContainerImage.get(), directory, "3f2a9c1b7d4e");
     network = new ContainerNetwork(directory);
     spec.setVariables(COMMON_VARIABLES);
     String waitAndRun = "while [ ! -f %1$s ]; do sleep 0.1; done; %1$s".formatted(START_SCRIPT);

@@ -145,7 +145,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
     }
   }
 
-  /** A running {@link ApacheToolWorkerMain} JVM and its streams. */
+  /** A running {@link ApacheCliToolWorker} JVM and its streams. */
   private record HostProcess(
       Process process, DataOutputStream requests, DataInputStream responses, Path log) {
     static HostProcess start(
@@ -167,7 +167,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
             JavaCommandBuilder.command(
                 flags,
                 TestResourceLocator.classes().toString(),
-                ApacheToolWorkerMain.class.getName(),
+                ApacheCliToolWorker.class.getName(),
                 List.of(release.classPath() + extraClassPath));
         Process process = new ProcessBuilder(command).redirectError(log.toFile()).start();
         return new HostProcess(

@@ -20,8 +20,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one command-line tool inside the {@link ApacheToolWorkerMain} JVM, as if the tool had its
- * own JVM. The tool ends when its last non-daemon thread ends or one of its threads calls exit. Its
+ * Runs one command-line tool inside the {@link ApacheCliToolWorker} JVM, as if the tool had its own
+ * JVM. The tool ends when its last non-daemon thread ends or one of its threads calls exit. Its
  * shutdown hooks then run.
  *
  * <p>Each tool has its own thread group, which identifies its threads. It also has its own class

@@ -9,7 +9,7 @@
  * config files and a command line ({@link io.castellan.compat.harness.CastellanProcessLauncher}).
  *
  * <p>Starting a JVM for every tool run would be slow, so one JVM per release ({@link
- * io.castellan.compat.harness.ApacheToolWorkerMain}) runs the tools one after another. Each run has
+ * io.castellan.compat.harness.ApacheCliToolWorker}) runs the tools one after another. Each run has
  * its own class loader, standard streams, exit status, shutdown hooks and system properties. A
  * security manager intercepts {@code System.exit}, so that the call ends only the tool and not the
  * JVM.

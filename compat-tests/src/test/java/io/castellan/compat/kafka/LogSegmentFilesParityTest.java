@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.LogAdminOperationsTestProgram;
+import io.castellan.compat.client.LogAdminOperationsScenario;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
@@ -184,7 +184,7 @@ class LogSegmentFilesParityTest {
         arguments.add("retention");
       }
       CliToolResult run =
-          client.run(LogAdminOperationsTestProgram.class.getName(), arguments, List.of(), false);
+          client.run(LogAdminOperationsScenario.class.getName(), arguments, List.of(), false);
       assertEquals(0, run.exitCode(), run::toString);
       try (JmxClient beans = JmxClient.attach(servers.kafka().pid(), "kafka.*:*")) {
         Map<String, String> beanValues = new TreeMap<>();

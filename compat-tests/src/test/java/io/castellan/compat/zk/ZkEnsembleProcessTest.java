@@ -3,7 +3,7 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.client.ZkSessionRetentionTestClient;
+import io.castellan.compat.client.ZkSessionSurvivalChecker;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
@@ -75,7 +75,7 @@ class ZkEnsembleProcessTest {
           CompletableFuture.supplyAsync(
               () ->
                   clients.run(
-                      ZkSessionRetentionTestClient.class.getName(),
+                      ZkSessionSurvivalChecker.class.getName(),
                       List.of(connect),
                       List.of(),
                       false));

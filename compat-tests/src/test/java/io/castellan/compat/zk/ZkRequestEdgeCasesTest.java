@@ -264,7 +264,7 @@ class ZkRequestEdgeCasesTest {
   void sequenceNumbersAndVersionsOverflowLikeApache() {
     try (ZkServerComparisonFixture overflowing =
         new ZkServerComparisonFixture(
-            "overflow", NearOverflowZkDataFixture::writeLog, "snapshot.trust.empty=true")) {
+            "overflow", ZkCounterOverflowFixture::writeLog, "snapshot.trust.empty=true")) {
       overflowing.assertSameResults(
           port -> {
             try (RawZkSession session = RawZkSession.open(port)) {

@@ -31,7 +31,7 @@ final class ControllerConnector {
   private static final int MAX_RESPONSE_BYTES = 64 * 1024;
 
   private final ChannelSecurityInitializer security;
-  private final Supplier<ClusterIdentity> identity;
+  private final Supplier<KraftClusterIdentity> identity;
   private final int controllerCount;
   private final Set<HostPort> rejecting = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<String> rejectedByMajority = new CompletableFuture<>();
@@ -43,7 +43,7 @@ final class ControllerConnector {
    */
   ControllerConnector(
       ChannelSecurityInitializer security,
-      Supplier<ClusterIdentity> identity,
+      Supplier<KraftClusterIdentity> identity,
       int controllerCount) {
     this.security = security;
     this.identity = identity;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param service a {@code MultiplexedZooKeeperPort.Protocol} name, or {@link #DESCRIBE_QUORUM}
  * @param identity the cluster that the connecting node belongs to
  */
-record ControllerHandshakeRequest(String service, ClusterIdentity identity) {
+record ControllerHandshakeRequest(String service, KraftClusterIdentity identity) {
   static final String DESCRIBE_QUORUM = "DESCRIBE_QUORUM";
   static final String ACCEPTED = "OK";
 
@@ -31,7 +31,7 @@ record ControllerHandshakeRequest(String service, ClusterIdentity identity) {
     return lines.length < LINES || !lines[0].equals(MAGIC)
         ? null
         : new ControllerHandshakeRequest(
-            lines[1], new ClusterIdentity(lines[2], lines[3], lines[4]));
+            lines[1], new KraftClusterIdentity(lines[2], lines[3], lines[4]));
   }
 
   String text() {

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.config.Endpoint;
-import io.castellan.server.kafka.network.AuthenticationOnlyHandler;
+import io.castellan.server.kafka.network.KafkaAuthenticationPreambleHandler;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.castellan.server.net.NettyTransport;
@@ -36,7 +36,7 @@ final class ControllerListener {
   private static final Logger log = LoggerFactory.getLogger(ControllerListener.class);
   private static final int HELLO_TIMEOUT_MS = 30_000;
 
-  private final Supplier<ClusterIdentity> identity;
+  private final Supplier<KraftClusterIdentity> identity;
   private final @Nullable AuthorizerSettings authorizer;
   private final Codecs codecs;
   private final Map<String, ChannelHandler> services = new ConcurrentHashMap<>();
@@ -47,7 +47,9 @@ final class ControllerListener {
    * @param authorizer the authorizer config, or null if every authenticated principal is allowed
    */
   ControllerListener(
-      Supplier<ClusterIdentity> identity, @Nullable AuthorizerSettings authorizer, Codecs codecs) {
+      Supplier<KraftClusterIdentity> identity,
+      @Nullable AuthorizerSettings authorizer,
+      Codecs codecs) {
     this.identity = identity;
     this.authorizer = authorizer;
     this.codecs = codecs;
@@ -74,8 +76,8 @@ final class ControllerListener {
         new ChannelInitializer<Channel>() {
           @Override
           protected void initChannel(Channel channel) {
-            AuthenticationOnlyHandler authentication =
-                AuthenticationOnlyHandler.install(channel, endpoint.name(), auth, codecs);
+            KafkaAuthenticationPreambleHandler authentication =
+                KafkaAuthenticationPreambleHandler.install(channel, endpoint.name(), auth, codecs);
             channel.pipeline().addLast(new HelloHandler(authentication));
           }
         });
@@ -101,11 +103,11 @@ final class ControllerListener {
 
   /** Reads the {@link ControllerHandshakeRequest}. Owned by the connection's event loop. */
   private final class HelloHandler extends SimpleChannelInboundHandler<ByteBuf> {
-    private final AuthenticationOnlyHandler authentication;
+    private final KafkaAuthenticationPreambleHandler authentication;
     private @Nullable Future<?> timeout;
     private boolean rejected;
 
-    HelloHandler(AuthenticationOnlyHandler authentication) {
+    HelloHandler(KafkaAuthenticationPreambleHandler authentication) {
       this.authentication = authentication;
     }
 

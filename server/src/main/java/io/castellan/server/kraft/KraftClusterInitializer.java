@@ -72,7 +72,7 @@ final class KraftClusterInitializer implements AutoCloseable {
    * @param local what the config and the data directories say about the cluster
    * @throws ConfigException if the node does not belong to the cluster or is rejected by it
    */
-  ClusterIdentity join(ClusterIdentity local) throws InterruptedException {
+  KraftClusterIdentity join(KraftClusterIdentity local) throws InterruptedException {
     while (!clusterExists()) {
       if (config.node().isController()) {
         create(local);
@@ -80,8 +80,8 @@ final class KraftClusterInitializer implements AutoCloseable {
       }
       await(changed);
     }
-    ClusterIdentity cluster =
-        new ClusterIdentity(
+    KraftClusterIdentity cluster =
+        new KraftClusterIdentity(
             ClusterIdZnode.decode(read(ClusterIdZnode.PATH)),
             new String(read(METADATA_ID_PATH), StandardCharsets.UTF_8),
             local.voterIds());
@@ -103,7 +103,7 @@ final class KraftClusterInitializer implements AutoCloseable {
    * Creates the new cluster's initial znodes in one multi. If several controllers try at once, one
    * succeeds and the others join its cluster.
    */
-  private void create(ClusterIdentity local) throws InterruptedException {
+  private void create(KraftClusterIdentity local) throws InterruptedException {
     if (!local.metadataId().isEmpty()) {
       throw cannotJoin(
           "the node has been part of a cluster, but the quorum has no metadata. Check"

@@ -44,7 +44,7 @@ final class KraftStorageFileWriter {
    * Records the identity of the joined cluster in the {@code meta.properties} of each of the node's
    * directories.
    */
-  static void recordCluster(KraftConfig config, ClusterIdentity cluster) {
+  static void recordCluster(KraftConfig config, KraftClusterIdentity cluster) {
     KraftDirectories directories = config.directories();
     for (Path directory : directories.contents().keySet()) {
       try {
@@ -63,7 +63,9 @@ final class KraftStorageFileWriter {
           throw e;
         }
         log.warn(
-            "Failed to write meta.properties to a log directory directory={} reason={}", directory, e.getMessage());
+            "Failed to write meta.properties to a log directory directory={} reason={}",
+            directory,
+            e.getMessage());
       }
     }
   }

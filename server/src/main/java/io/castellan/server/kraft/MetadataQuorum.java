@@ -39,7 +39,7 @@ public final class MetadataQuorum implements AutoCloseable {
 
   private final KraftConfig config;
   private final Codecs codecs = Codecs.interpreted();
-  private final ControllerScramUsers scramUsers;
+  private final ControllerScramCredentialLookup scramUsers;
   private final ControllerListenerSecurityBuilder security;
   private final ControllerConnector connector;
 
@@ -50,14 +50,14 @@ public final class MetadataQuorum implements AutoCloseable {
   private final ReverseOrderResourceCloser ports = new ReverseOrderResourceCloser();
 
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
-  private volatile ClusterIdentity identity;
+  private volatile KraftClusterIdentity identity;
   private @Nullable ZooKeeperServer server;
   private @Nullable QuorumDescriber describer;
 
   private MetadataQuorum(KraftConfig config) throws IOException {
     this.config = config;
-    this.identity = ClusterIdentity.of(config);
-    this.scramUsers = new ControllerScramUsers(config.directories());
+    this.identity = KraftClusterIdentity.of(config);
+    this.scramUsers = new ControllerScramCredentialLookup(config.directories());
     this.security =
         new ControllerListenerSecurityBuilder(
             config.node().listeners(), scramUsers::configOf, codecs);

@@ -41,7 +41,7 @@ final class ZkClientPortListener implements AutoCloseable {
   private @Nullable ReconfigurableClientPort plain;
   private @Nullable ServerSocketListener secure;
   private @Nullable InProcessListener local;
-  private volatile @Nullable ZkConnectionSharedResources serverContext;
+  private volatile @Nullable ZkConnectionDependencies serverContext;
 
   private ZkClientPortListener(int maxFrameBytes) {
     this.maxFrameBytes = maxFrameBytes;
@@ -97,7 +97,7 @@ final class ZkClientPortListener implements AutoCloseable {
   }
 
   /** Starts serving new connections. */
-  void serve(ZkConnectionSharedResources context) {
+  void serve(ZkConnectionDependencies context) {
     serverContext = context;
   }
 
@@ -105,7 +105,7 @@ final class ZkClientPortListener implements AutoCloseable {
     return new ChannelInitializer<Channel>() {
       @Override
       protected void initChannel(Channel channel) {
-        ZkConnectionSharedResources serverContext = ZkClientPortListener.this.serverContext;
+        ZkConnectionDependencies serverContext = ZkClientPortListener.this.serverContext;
         if (serverContext == null) {
           channel.close();
           return;

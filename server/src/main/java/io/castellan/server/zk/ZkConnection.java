@@ -69,7 +69,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     CLOSED
   }
 
-  private final ZkConnectionSharedResources serverContext;
+  private final ZkConnectionDependencies serverContext;
   private final Channel channel;
   private final String ip;
   private final String remoteAddress;
@@ -85,7 +85,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   private long batchBytes;
 
   ZkConnection(
-      Channel channel, InboundBackpressureHandler gate, ZkConnectionSharedResources serverContext) {
+      Channel channel, InboundBackpressureHandler gate, ZkConnectionDependencies serverContext) {
     this.serverContext = serverContext;
     this.channel = channel;
     SocketAddress remote = channel.remoteAddress();

@@ -27,8 +27,8 @@ import io.castellan.server.zk.metrics.jmx.QuorumPeerJmxConfig;
 import io.castellan.server.zk.metrics.jmx.ZkMBeanRegistrar;
 import io.castellan.server.zk.pipeline.ContainerManager;
 import io.castellan.server.zk.pipeline.ContainerZnodeCleanupConfig;
+import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
-import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
 import io.castellan.server.zk.pipeline.QuorumTlsSaslInitializer;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
 import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
@@ -319,7 +319,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         new ZkStandaloneRole(
             preparerFactory.apply(session -> ZkWritePipeline.check(sessions, session)),
             storage.tree(),
-            new LeaderSessionTrackerAdapter(sessions, clock));
+            new DefaultLeaderSessionTracker(sessions, clock));
     ZkSnapshotScheduler snapshots =
         new ZkSnapshotScheduler(
             lanes.snapshot(),
@@ -550,8 +550,8 @@ public final class ZooKeeperServer implements AutoCloseable {
                       () -> watchEventExecutors.values().forEach(YieldingEventLoopExecutor::flush));
             });
     FourLetterWordResponder fourLetterWordResponder = new FourLetterWordResponder();
-    ZkConnectionSharedResources serverContext =
-        new ZkConnectionSharedResources(
+    ZkConnectionDependencies serverContext =
+        new ZkConnectionDependencies(
             ensemble.lane(),
             clients,
             watchEventExecutors,

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.TlsSettings.ClientCertificates;
-import io.castellan.server.config.dynamic.AllowedCertificateChanges;
+import io.castellan.server.config.dynamic.CertificateUpdatePolicy;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -125,15 +125,18 @@ class BrokerConfigTest {
 
   /**
    * Returns whether the given properties produce a parsed config that differs from the baseline.
-   * For the {@code group.*}, {@code *.algorithm} and {@code castellan.initial.*} properties, a validation error also counts,
-   * because it proves that the property is read.
+   * For the {@code group.*}, {@code *.algorithm} and {@code castellan.initial.*} properties, a
+   * validation error also counts, because it proves that the property is read.
    */
   private static boolean changesConfig(BrokerConfig baseline, Map<String, String> entries) {
     try {
       return !parsedRecords(baseline).equals(parsedRecords(BrokerConfig.of(entries)));
     } catch (ConfigException rejected) {
       return entries.keySet().stream()
-          .anyMatch(name -> name.matches("group\\.(consumer|share|streams)\\..*|.*\\.algorithm|castellan\\.initial\\..*"));
+          .anyMatch(
+              name ->
+                  name.matches(
+                      "group\\.(consumer|share|streams)\\..*|.*\\.algorithm|castellan\\.initial\\..*"));
     }
   }
 
@@ -606,7 +609,7 @@ class BrokerConfigTest {
         c.offsets(),
         c.transactions(),
         c.shareGroups(),
-        AllowedCertificateChanges.allowed(c.settings(), "SSL"),
+        CertificateUpdatePolicy.allowed(c.settings(), "SSL"),
         inheritedByGroups(c.settings()),
         boundsOfShareGroups(c.settings()),
         c.shareState(),

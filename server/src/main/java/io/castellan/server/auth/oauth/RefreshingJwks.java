@@ -87,7 +87,11 @@ final class RefreshingJwks {
             "jwks-refresh",
             LANE_CAPACITY,
             Clock.SYSTEM,
-            (stopped, failure) -> log.error("The periodic refresh of the OAUTHBEARER signing keys has failed and stopped; restart the broker url={}", endpoint, failure));
+            (stopped, failure) ->
+                log.error(
+                    "The periodic refresh of the OAUTHBEARER signing keys has failed and stopped; restart the broker url={}",
+                    endpoint,
+                    failure));
     lane.start();
     lane.executeOnLaneThread(this::scheduleRefresh);
   }

@@ -7,10 +7,10 @@ import io.castellan.server.console.access.AclBinding.Operation;
 import io.castellan.server.console.access.AclBinding.PatternType;
 import io.castellan.server.console.access.AclBinding.Permission;
 import io.castellan.server.console.access.AclBinding.ResourceType;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.web.ConsoleSession;
@@ -104,7 +104,8 @@ final class AclAdminActions {
             .toList();
     CreateAcls.Response response =
         kafka.sendToAnyBroker(
-            KafkaCall.of(new CreateAcls.Request(creations), CreateAcls.Response.class).since(1));
+            PreparedKafkaRequest.of(new CreateAcls.Request(creations), CreateAcls.Response.class)
+                .since(1));
     for (CreateAcls.Response.AclCreationResult result : response.results()) {
       KafkaErrorTranslator.check(result.errorCode(), result.errorMessage(), "create the ACL");
     }
@@ -127,7 +128,8 @@ final class AclAdminActions {
     DeleteAcls.Response.FilterResult result =
         kafka
             .sendToAnyBroker(
-                KafkaCall.of(new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class)
+                PreparedKafkaRequest.of(
+                        new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class)
                     .since(1))
             .filterResults()
             .get(0);

@@ -2,9 +2,9 @@ package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
 import io.castellan.server.console.web.OpenApiDescription;
@@ -92,6 +92,7 @@ public record AclList(
   }
 
   static DescribeAcls.Response describe(KafkaClusterClient kafka, DescribeAcls.Request filter) {
-    return kafka.sendToAnyBroker(KafkaCall.of(filter, DescribeAcls.Response.class).since(1));
+    return kafka.sendToAnyBroker(
+        PreparedKafkaRequest.of(filter, DescribeAcls.Response.class).since(1));
   }
 }

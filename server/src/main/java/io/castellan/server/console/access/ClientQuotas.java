@@ -2,10 +2,10 @@ package io.castellan.server.console.access;
 
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.DescribeClientQuotas;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.common.ListPage;
@@ -88,7 +88,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   private static List<ClientQuota> describeAll(KafkaClusterClient kafka) {
     DescribeClientQuotas.Response response =
         kafka.sendToAnyBroker(
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                 new DescribeClientQuotas.Request(List.of(), false),
                 DescribeClientQuotas.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list quotas");
@@ -144,7 +144,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
             false);
     AlterClientQuotas.Response.EntryData result =
         kafka
-            .sendToAnyBroker(KafkaCall.of(request, AlterClientQuotas.Response.class))
+            .sendToAnyBroker(PreparedKafkaRequest.of(request, AlterClientQuotas.Response.class))
             .entries()
             .get(0);
     KafkaErrorTranslator.check(

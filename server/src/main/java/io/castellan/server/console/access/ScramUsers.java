@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
@@ -95,7 +95,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   private static List<ScramUser> describeAll(KafkaClusterClient kafka) {
     DescribeUserScramCredentials.Response response =
         kafka.sendToAnyBroker(
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                 new DescribeUserScramCredentials.Request(null),
                 DescribeUserScramCredentials.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list SCRAM users");
@@ -159,7 +159,8 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
       KafkaClusterClient kafka, AlterUserScramCredentials.Request request, String attempt) {
     AlterUserScramCredentials.Response.Result result =
         kafka
-            .sendToController(KafkaCall.of(request, AlterUserScramCredentials.Response.class))
+            .sendToController(
+                PreparedKafkaRequest.of(request, AlterUserScramCredentials.Response.class))
             .results()
             .get(0);
     KafkaErrorTranslator.check(

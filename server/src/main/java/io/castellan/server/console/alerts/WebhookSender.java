@@ -82,7 +82,10 @@ final class WebhookSender implements AutoCloseable {
       }
       if (failure == null) {
         lastFailure = null;
-        log.info("Sent an alert to the webhook status={} id={}", notification.status(), notification.id());
+        log.info(
+            "Sent an alert to the webhook status={} id={}",
+            notification.status(),
+            notification.id());
       } else {
         drop(notification, failure.reason());
       }

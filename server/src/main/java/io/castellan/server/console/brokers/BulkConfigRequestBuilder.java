@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterConfigsResource;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
-import io.castellan.server.console.client.KafkaCall;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,15 +22,16 @@ final class BulkConfigRequestBuilder {
 
   private BulkConfigRequestBuilder() {}
 
-  static KafkaCall<?, DescribeConfigs.Response> describeBroker(int id, List<String> keys) {
+  static PreparedKafkaRequest<?, DescribeConfigs.Response> describeBroker(
+      int id, List<String> keys) {
     return describe(BROKER, List.of(Integer.toString(id)), keys);
   }
 
-  static KafkaCall<?, DescribeConfigs.Response> describe(
+  static PreparedKafkaRequest<?, DescribeConfigs.Response> describe(
       byte type, List<String> names, List<String> keys) {
     List<DescribeConfigs.Request.Resource> resources =
         names.stream().map(name -> new DescribeConfigs.Request.Resource(type, name, keys)).toList();
-    return KafkaCall.of(
+    return PreparedKafkaRequest.of(
             new DescribeConfigs.Request(resources, false, false), DescribeConfigs.Response.class)
         .since(1);
   }
@@ -41,7 +42,7 @@ final class BulkConfigRequestBuilder {
    *
    * @param values one value for each key, by resource name; an empty value deletes the key
    */
-  static KafkaCall<?, IncrementalAlterConfigs.Response> alter(
+  static PreparedKafkaRequest<?, IncrementalAlterConfigs.Response> alter(
       byte type, List<String> keys, Map<String, List<String>> values) {
     List<AlterConfigsResource> resources = new ArrayList<>();
     values.forEach(
@@ -55,7 +56,7 @@ final class BulkConfigRequestBuilder {
           }
           resources.add(new AlterConfigsResource(type, name, changes));
         });
-    return KafkaCall.of(
+    return PreparedKafkaRequest.of(
         new IncrementalAlterConfigs.Request(resources, false),
         IncrementalAlterConfigs.Response.class);
   }

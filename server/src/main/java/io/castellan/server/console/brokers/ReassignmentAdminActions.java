@@ -8,11 +8,11 @@ import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.R
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
 import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.castellan.server.console.web.ConsoleSession;
@@ -136,7 +136,7 @@ final class ReassignmentAdminActions {
     byTopic.forEach((topic, partitions) -> topics.add(new ReassignableTopic(topic, partitions)));
     AlterPartitionReassignments.Response response =
         kafka.sendToController(
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                 new AlterPartitionReassignments.Request(ADMIN_TIMEOUT_MS, true, topics),
                 AlterPartitionReassignments.Response.class));
     String attempt = (cancel ? "cancel" : "start") + " the reassignment";
@@ -169,7 +169,7 @@ final class ReassignmentAdminActions {
     byte preferred = 0;
     ElectLeaders.Response response =
         kafka.sendToController(
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                 new ElectLeaders.Request(preferred, topics, ADMIN_TIMEOUT_MS),
                 ElectLeaders.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), null, "elect preferred leaders");

@@ -4,11 +4,11 @@ import static io.castellan.server.console.client.KafkaClusterClient.ADMIN_TIMEOU
 
 import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.ConsoleSession;
 import io.castellan.server.console.web.OpenApiDescription;
@@ -90,7 +90,7 @@ public record ReassignmentProgress(
   static List<Move> fetchMoves(KafkaClusterClient kafka) {
     ListPartitionReassignments.Response response =
         kafka.sendToController(
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                 new ListPartitionReassignments.Request(ADMIN_TIMEOUT_MS, null),
                 ListPartitionReassignments.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list reassignments");

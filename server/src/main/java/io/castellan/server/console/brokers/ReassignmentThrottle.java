@@ -4,11 +4,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ public record ReassignmentThrottle(
 
   static List<BrokerRate> fetchRates(
       KafkaClusterClient kafka, Set<Integer> brokerIds, Consumer<String> onFailure) {
-    Map<Integer, KafkaCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
+    Map<Integer, PreparedKafkaRequest<?, DescribeConfigs.Response>> calls = new TreeMap<>();
     brokerIds.forEach(id -> calls.put(id, BulkConfigRequestBuilder.describeBroker(id, RATE_KEYS)));
     List<BrokerRate> rates = new ArrayList<>();
     kafka

@@ -19,7 +19,7 @@ public record ClusterPermissions(boolean describe, boolean alter) {
     int operations =
         kafka
             .sendToAnyBroker(
-                KafkaCall.of(
+                PreparedKafkaRequest.of(
                         new Metadata.Request(List.of(), false, true, false),
                         Metadata.Response.class)
                     .versions(8, 10))

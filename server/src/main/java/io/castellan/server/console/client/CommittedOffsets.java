@@ -59,9 +59,7 @@ public final class CommittedOffsets {
    * @param onFailure receives each distinct error message once
    */
   public static Map<String, Map<PartitionId, Position>> fetch(
-      KafkaClusterClient kafka,
-      Collection<GroupListingWithCoordinator> groups,
-      Consumer<String> onFailure) {
+      KafkaClusterClient kafka, Collection<ListGroupsEntry> groups, Consumer<String> onFailure) {
     Map<String, Map<PartitionId, Position>> offsets = new HashMap<>();
     forEach(kafka, groups, offsets::put, onFailure);
     return offsets;
@@ -73,7 +71,7 @@ public final class CommittedOffsets {
    */
   public static void forEach(
       KafkaClusterClient kafka,
-      Collection<GroupListingWithCoordinator> groups,
+      Collection<ListGroupsEntry> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<String> onFailure) {
     Set<Short> reportedErrors = new HashSet<>();
@@ -89,7 +87,7 @@ public final class CommittedOffsets {
         };
     for (boolean share : new boolean[] {false, true}) {
       Map<Integer, List<String>> remaining = new TreeMap<>();
-      for (GroupListingWithCoordinator group : groups) {
+      for (ListGroupsEntry group : groups) {
         if (group.isShareGroup() == share) {
           remaining.computeIfAbsent(group.coordinatorId(), id -> new ArrayList<>()).add(group.id());
         }
@@ -119,7 +117,8 @@ public final class CommittedOffsets {
           List<String> next = groupIds.subList(0, Math.min(groupIds.size(), GROUPS_PER_REQUEST));
           List<String> ids = List.copyOf(next);
           next.clear();
-          KafkaCall<?, List<GroupResult>> call = share ? shareGroupsCall(ids) : batchedCall(ids);
+          PreparedKafkaRequest<?, List<GroupResult>> call =
+              share ? shareGroupsCall(ids) : batchedCall(ids);
           batches.add(new Batch(coordinatorId, ids, kafka.sendAsync(coordinatorId, call)));
         });
     remaining.values().removeIf(List::isEmpty);
@@ -146,17 +145,17 @@ public final class CommittedOffsets {
    * Builds an OffsetFetch request for several groups. It uses at most version 9, because later
    * versions identify topics only by id.
    */
-  private static KafkaCall<?, List<GroupResult>> batchedCall(List<String> groupIds) {
+  private static PreparedKafkaRequest<?, List<GroupResult>> batchedCall(List<String> groupIds) {
     List<OffsetFetch.Request.Group> groups =
         groupIds.stream().map(id -> new OffsetFetch.Request.Group(id, null, -1, null)).toList();
-    return KafkaCall.of(
+    return PreparedKafkaRequest.of(
             new OffsetFetch.Request("", List.of(), groups, false), OffsetFetch.Response.class)
         .versions(8, 9)
         .map(response -> response.groups().stream().map(CommittedOffsets::toResult).toList());
   }
 
-  private static KafkaCall<?, GroupResult> singleGroupCall(String groupId) {
-    return KafkaCall.of(
+  private static PreparedKafkaRequest<?, GroupResult> singleGroupCall(String groupId) {
+    return PreparedKafkaRequest.of(
             new OffsetFetch.Request(groupId, null, List.of(), false), OffsetFetch.Response.class)
         .versions(2, 7)
         .map(
@@ -171,10 +170,10 @@ public final class CommittedOffsets {
             });
   }
 
-  private static KafkaCall<?, List<GroupResult>> shareGroupsCall(List<String> groupIds) {
+  private static PreparedKafkaRequest<?, List<GroupResult>> shareGroupsCall(List<String> groupIds) {
     List<DescribeShareGroupOffsets.Request.Group> groups =
         groupIds.stream().map(id -> new DescribeShareGroupOffsets.Request.Group(id, null)).toList();
-    return KafkaCall.of(
+    return PreparedKafkaRequest.of(
             new DescribeShareGroupOffsets.Request(groups), DescribeShareGroupOffsets.Response.class)
         .map(response -> response.groups().stream().map(CommittedOffsets::toResult).toList());
   }

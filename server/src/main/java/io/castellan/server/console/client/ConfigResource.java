@@ -79,7 +79,7 @@ public record ConfigResource(Type type, String name) {
     DescribeConfigs.Response.Result result =
         send(
                 kafka,
-                KafkaCall.byVersion(
+                PreparedKafkaRequest.byVersion(
                         version -> new DescribeConfigs.Request(resources, false, version >= 3),
                         DescribeConfigs.Response.class)
                     .since(1))
@@ -108,7 +108,7 @@ public record ConfigResource(Type type, String name) {
         new IncrementalAlterConfigs.Request(
             List.of(new AlterConfigsResource(type.id, name, List.of(change))), false);
     IncrementalAlterConfigs.Response.AlterConfigsResourceResponse result =
-        send(kafka, KafkaCall.of(request, IncrementalAlterConfigs.Response.class))
+        send(kafka, PreparedKafkaRequest.of(request, IncrementalAlterConfigs.Response.class))
             .responses()
             .get(0);
     KafkaErrorTranslator.check(
@@ -134,7 +134,7 @@ public record ConfigResource(Type type, String name) {
   }
 
   /** A broker's own config is available only from that broker. */
-  private <T> T send(KafkaClusterClient kafka, KafkaCall<?, T> call) {
+  private <T> T send(KafkaClusterClient kafka, PreparedKafkaRequest<?, T> call) {
     return type == Type.BROKER && !name.isEmpty()
         ? kafka.send(Integer.parseInt(name), call)
         : kafka.sendToAnyBroker(call);

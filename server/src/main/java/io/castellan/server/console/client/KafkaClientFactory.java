@@ -13,7 +13,7 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerClientTlsSaslInitializer;
-import io.castellan.server.kafkaclient.ClientConfigLoginFactory;
+import io.castellan.server.kafkaclient.CommandConfigSaslLoginFactory;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -46,7 +46,7 @@ public final class KafkaClientFactory {
    * @throws IOException if a file cannot be read or a Kerberos login fails
    */
   public KafkaClusterClient create(KafkaClientSecurityConfig security) throws IOException {
-    return create(security.tls(), ClientConfigLoginFactory.create(security));
+    return create(security.tls(), CommandConfigSaslLoginFactory.create(security));
   }
 
   /**

@@ -90,7 +90,8 @@ public final class KafkaClusterClient implements AutoCloseable {
   private Metadata.Response fetchMetadata(@Nullable List<Metadata.Request.Topic> topics) {
     Metadata.Response metadata =
         sendToAnyBroker(
-            KafkaCall.of(new Metadata.Request(topics, false, false, false), Metadata.Response.class)
+            PreparedKafkaRequest.of(
+                    new Metadata.Request(topics, false, false, false), Metadata.Response.class)
                 .since(METADATA_MIN_VERSION));
     Map<Integer, HostPort> live = new TreeMap<>();
     metadata.brokers().forEach(b -> live.put(b.nodeId(), new HostPort(b.host(), b.port())));
@@ -113,7 +114,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   }
 
   /** Sends a request that any broker can serve, trying one broker after another. */
-  public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
+  public <T> T sendToAnyBroker(PreparedKafkaRequest<?, T> call) {
     ConsoleException failure = null;
     for (HostPort address : candidates()) {
       try {
@@ -145,7 +146,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   }
 
   /** Sends a request to the controller. A KRaft cluster names a broker that forwards it. */
-  public <T> T sendToController(KafkaCall<?, T> call) {
+  public <T> T sendToController(PreparedKafkaRequest<?, T> call) {
     int controllerId = metadata(List.of()).controllerId();
     if (controllerId < 0) {
       throw ConsoleException.unavailable(
@@ -155,7 +156,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   }
 
   /** Sends a request to one broker and waits for the result. */
-  public <T> T send(int brokerId, KafkaCall<?, T> call) {
+  public <T> T send(int brokerId, PreparedKafkaRequest<?, T> call) {
     return await(sendAsync(brokerId, call));
   }
 
@@ -166,7 +167,7 @@ public final class KafkaClusterClient implements AutoCloseable {
    * @return the results by broker id, without the brokers that did not respond
    */
   public <T> Map<Integer, T> sendToEach(
-      Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
+      Map<Integer, ? extends PreparedKafkaRequest<?, T>> calls, Consumer<String> onFailure) {
     Map<Integer, CompletableFuture<T>> pending = new TreeMap<>();
     calls.forEach((brokerId, call) -> pending.put(brokerId, sendAsync(brokerId, call)));
     Map<Integer, T> results = new TreeMap<>();
@@ -182,7 +183,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   }
 
   /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
-  public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
+  public <T> CompletableFuture<T> sendAsync(int brokerId, PreparedKafkaRequest<?, T> call) {
     if (!brokers.containsKey(brokerId)) {
       metadata(List.of());
     }
@@ -205,7 +206,8 @@ public final class KafkaClusterClient implements AutoCloseable {
     }
   }
 
-  private NegotiatingBrokerConnection connection(HostPort address, KafkaCall<?, ?> call) {
+  private NegotiatingBrokerConnection connection(
+      HostPort address, PreparedKafkaRequest<?, ?> call) {
     NegotiatingBrokerConnection connection =
         connections.computeIfAbsent(
             new ConnectionKey(address, call.api() == ApiKey.FETCH),

@@ -34,7 +34,7 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
   }
 
   /** Sends a request. The result fails with a {@link ConsoleException} if there is no response. */
-  <R extends Record, T> CompletableFuture<T> send(KafkaCall<R, T> call) {
+  <R extends Record, T> CompletableFuture<T> send(PreparedKafkaRequest<R, T> call) {
     return supportedVersions()
         .thenCompose(
             versions -> {

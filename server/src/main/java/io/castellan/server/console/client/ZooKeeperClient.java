@@ -54,7 +54,7 @@ public final class ZooKeeperClient {
   private static final Semaphore LARGE_LISTS = new Semaphore(1, true);
 
   private final ZooKeeperSession session;
-  private final IpAclGuard guard;
+  private final IpAclBypassGuard guard;
 
   private enum Refusal {
     /**
@@ -72,7 +72,7 @@ public final class ZooKeeperClient {
    */
   public ZooKeeperClient(ZooKeeperSession session, @Nullable String clientAddress) {
     this.session = session;
-    this.guard = new IpAclGuard(clientAddress, session.credentials());
+    this.guard = new IpAclBypassGuard(clientAddress, session.credentials());
   }
 
   /** Returns the absolute path of one of Kafka's znodes, such as {@code /consumers}. */
@@ -366,8 +366,8 @@ public final class ZooKeeperClient {
   }
 
   /**
-   * Checks the znodes' ACLs against the console user's IP address (see {@link IpAclGuard}). Returns
-   * the paths to which access is denied, each with the reason.
+   * Checks the znodes' ACLs against the console user's IP address (see {@link IpAclBypassGuard}).
+   * Returns the paths to which access is denied, each with the reason.
    */
   private Map<String, Refusal> refusals(Collection<String> paths, int permissions) {
     paths.forEach(ZnodePaths::validate);

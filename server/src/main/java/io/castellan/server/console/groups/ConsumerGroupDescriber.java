@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,24 +32,25 @@ final class ConsumerGroupDescriber {
    * Returns one request that describes all the given groups. They must have the same type and the
    * same coordinator.
    */
-  static KafkaCall<?, List<Result>> of(GroupType type, List<String> ids) {
+  static PreparedKafkaRequest<?, List<Result>> of(GroupType type, List<String> ids) {
     return switch (type) {
       case CONSUMER ->
-          KafkaCall.of(
+          PreparedKafkaRequest.of(
                   new ConsumerGroupDescribe.Request(ids, false),
                   ConsumerGroupDescribe.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::consumerGroup));
       case SHARE ->
-          KafkaCall.of(
+          PreparedKafkaRequest.of(
                   new ShareGroupDescribe.Request(ids, false), ShareGroupDescribe.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::shareGroup));
       case STREAMS ->
-          KafkaCall.of(
+          PreparedKafkaRequest.of(
                   new StreamsGroupDescribe.Request(ids, false, false),
                   StreamsGroupDescribe.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::streamsGroup));
       default ->
-          KafkaCall.of(new DescribeGroups.Request(ids, false), DescribeGroups.Response.class)
+          PreparedKafkaRequest.of(
+                  new DescribeGroups.Request(ids, false), DescribeGroups.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::classicGroup));
     };
   }

@@ -8,11 +8,11 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.server.console.client.CommittedOffsets;
 import io.castellan.server.console.client.CommittedOffsets.Position;
-import io.castellan.server.console.client.GroupListingWithCoordinator;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.ListGroupsEntry;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ final class KafkaGroupStore implements GroupStore {
       onFailure.accept(
           "A partition of " + OFFSETS_TOPIC + " has no leader, so its groups are not available.");
     }
-    return GroupListingWithCoordinator.list(kafka, brokers, onFailure).stream()
+    return ListGroupsEntry.list(kafka, brokers, onFailure).stream()
         .map(
             group ->
                 new ListedGroup(
@@ -80,7 +80,8 @@ final class KafkaGroupStore implements GroupStore {
     List<ConsumerGroupDescriber.Result> results = new ArrayList<>();
     batches.forEach(
         (type, byCoordinator) -> {
-          Map<Integer, KafkaCall<?, List<ConsumerGroupDescriber.Result>>> calls = new TreeMap<>();
+          Map<Integer, PreparedKafkaRequest<?, List<ConsumerGroupDescriber.Result>>> calls =
+              new TreeMap<>();
           byCoordinator.forEach(
               (broker, ids) -> calls.put(broker, ConsumerGroupDescriber.of(type, ids)));
           kafka.sendToEach(calls, onFailure).values().forEach(results::addAll);
@@ -103,11 +104,11 @@ final class KafkaGroupStore implements GroupStore {
       List<ListedGroup> groups,
       BiConsumer<String, Map<PartitionId, Position>> onGroup,
       Consumer<String> onFailure) {
-    List<GroupListingWithCoordinator> coordinated =
+    List<ListGroupsEntry> coordinated =
         groups.stream()
             .map(
                 group ->
-                    new GroupListingWithCoordinator(
+                    new ListGroupsEntry(
                         group.id(),
                         group.coordinatorId(),
                         group.type() == GroupType.SHARE ? "share" : "",
@@ -204,7 +205,7 @@ final class KafkaGroupStore implements GroupStore {
     OffsetCommit.Response response =
         kafka.send(
             group.coordinatorId(),
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                     new OffsetCommit.Request(group.id(), -1, "", null, -1, topics),
                     OffsetCommit.Response.class)
                 .versions(2, LAST_COMMIT_VERSION_WITH_TOPIC_NAMES));
@@ -232,7 +233,7 @@ final class KafkaGroupStore implements GroupStore {
     AlterShareGroupOffsets.Response response =
         kafka.send(
             group.coordinatorId(),
-            KafkaCall.of(
+            PreparedKafkaRequest.of(
                 new AlterShareGroupOffsets.Request(group.id(), topics),
                 AlterShareGroupOffsets.Response.class));
     rejectIfActive(group, response.errorCode(), "reset the offsets of");
@@ -256,7 +257,7 @@ final class KafkaGroupStore implements GroupStore {
         kafka
             .send(
                 group.coordinatorId(),
-                KafkaCall.of(
+                PreparedKafkaRequest.of(
                     new DeleteGroups.Request(List.of(group.id())), DeleteGroups.Response.class))
             .results()
             .get(0);

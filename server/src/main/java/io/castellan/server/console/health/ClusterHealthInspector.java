@@ -111,7 +111,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
   private ClusterHealthSnapshot withKafka(
       KafkaClusterClient kafka, Metadata.Response metadata, boolean mayDescribe) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
-    List<BrokerHealth> brokers = BrokerProbe.probeAll(kafka, metadata);
+    List<BrokerHealth> brokers = BrokerReachabilityProbe.probeAll(kafka, metadata);
     List<Integer> reachable =
         brokers.stream()
             .filter(broker -> broker.status() == BrokerHealth.Status.UP)

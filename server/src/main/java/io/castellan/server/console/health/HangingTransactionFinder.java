@@ -6,11 +6,11 @@ import io.castellan.kafka.protocol.message.DescribeTransactions;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
@@ -178,7 +178,7 @@ final class HangingTransactionFinder {
       Map<Integer, List<PartitionId>> partitionsByLeader,
       long idleSinceMs,
       Consumer<String> onGap) {
-    Map<Integer, KafkaCall<?, DescribeProducers.Response>> calls = new HashMap<>();
+    Map<Integer, PreparedKafkaRequest<?, DescribeProducers.Response>> calls = new HashMap<>();
     partitionsByLeader.forEach((leader, ids) -> calls.put(leader, describeProducers(ids)));
     List<HangingTransaction> idle = new ArrayList<>();
     for (DescribeProducers.Response response :
@@ -206,14 +206,16 @@ final class HangingTransactionFinder {
     return idle;
   }
 
-  private static KafkaCall<?, DescribeProducers.Response> describeProducers(List<PartitionId> ids) {
+  private static PreparedKafkaRequest<?, DescribeProducers.Response> describeProducers(
+      List<PartitionId> ids) {
     Map<String, List<Integer>> byTopic = new TreeMap<>();
     ids.forEach(
         id -> byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>()).add(id.partition()));
     List<DescribeProducers.Request.TopicRequest> topics = new ArrayList<>();
     byTopic.forEach(
         (topic, indexes) -> topics.add(new DescribeProducers.Request.TopicRequest(topic, indexes)));
-    return KafkaCall.of(new DescribeProducers.Request(topics), DescribeProducers.Response.class);
+    return PreparedKafkaRequest.of(
+        new DescribeProducers.Request(topics), DescribeProducers.Response.class);
   }
 
   /**
@@ -232,7 +234,7 @@ final class HangingTransactionFinder {
     Set<Enlisted> enlisted = new HashSet<>();
     for (int broker : brokers) {
       ListTransactions.Response listed =
-          kafka.send(broker, KafkaCall.of(list, ListTransactions.Response.class));
+          kafka.send(broker, PreparedKafkaRequest.of(list, ListTransactions.Response.class));
       KafkaErrorTranslator.check(
           listed.errorCode(), null, "list the transactions of broker " + broker);
       for (DescribeTransactions.Response.TransactionState state : describe(kafka, broker, listed)) {
@@ -262,7 +264,7 @@ final class HangingTransactionFinder {
         : kafka
             .send(
                 coordinator,
-                KafkaCall.of(
+                PreparedKafkaRequest.of(
                     new DescribeTransactions.Request(ids), DescribeTransactions.Response.class))
             .transactionStates();
   }

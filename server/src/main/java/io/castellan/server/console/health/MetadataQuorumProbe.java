@@ -2,9 +2,9 @@ package io.castellan.server.console.health;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.lane.Clock;
 import java.util.List;
@@ -48,10 +48,10 @@ final class MetadataQuorumProbe {
     CompletableFuture<DescribeQuorum.Response> request =
         kafka.sendAsync(
             reachable.get(reachable.size() - 1),
-            KafkaCall.of(REQUEST, DescribeQuorum.Response.class));
+            PreparedKafkaRequest.of(REQUEST, DescribeQuorum.Response.class));
     DescribeQuorum.Response response;
     try {
-      response = KafkaClusterClient.await(BrokerProbe.withTimeout(request));
+      response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
     } catch (ConsoleException e) {
       if (request.isDone()) {
         throw e;

@@ -2,10 +2,10 @@ package io.castellan.server.console.health;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionHealth;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import java.util.Comparator;
@@ -51,7 +51,9 @@ final class MinIsrLookup {
         new DescribeConfigs.Request(resources.stream().limit(MAX_TOPICS).toList(), false, false);
     try {
       for (DescribeConfigs.Response.Result result :
-          kafka.sendToAnyBroker(KafkaCall.of(request, DescribeConfigs.Response.class)).results()) {
+          kafka
+              .sendToAnyBroker(PreparedKafkaRequest.of(request, DescribeConfigs.Response.class))
+              .results()) {
         if (result.errorCode() != 0) {
           reason = KafkaErrorTranslator.describe(result.errorCode(), null, "describe their config");
         }

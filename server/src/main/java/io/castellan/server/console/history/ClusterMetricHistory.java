@@ -244,7 +244,8 @@ public final class ClusterMetricHistory implements AutoCloseable {
     // server logs the reason itself.
     if (failure == null && cluster.servers().reasonNotReady() == null) {
       log.warn(
-          "Failed to collect the cluster metrics for the console's charts reason=[{}]", e.getMessage());
+          "Failed to collect the cluster metrics for the console's charts reason=[{}]",
+          e.getMessage());
       log.debug("Sampling failed", e);
     }
     failure = reason;
@@ -259,7 +260,9 @@ public final class ClusterMetricHistory implements AutoCloseable {
       } catch (RuntimeException e) {
         if (!Thread.currentThread().isInterrupted()) {
           log.warn(
-              "The console failed to evaluate the latest cluster metrics, for example for its alerts listener={}", listener.getClass().getName(), e);
+              "The console failed to evaluate the latest cluster metrics, for example for its alerts listener={}",
+              listener.getClass().getName(),
+              e);
         }
       }
     }

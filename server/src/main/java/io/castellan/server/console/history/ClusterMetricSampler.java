@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.ClusterPermissions;
 import io.castellan.server.console.client.CommittedOffsets;
-import io.castellan.server.console.client.GroupListingWithCoordinator;
 import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.ListGroupsEntry;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.client.PartitionId;
@@ -101,7 +101,7 @@ final class ClusterMetricSampler {
     Map<String, Map<String, Long>> lags = new TreeMap<>();
     CommittedOffsets.forEach(
         kafka,
-        GroupListingWithCoordinator.list(kafka, brokerIds, onFailure),
+        ListGroupsEntry.list(kafka, brokerIds, onFailure),
         (group, positions) ->
             positions.forEach(
                 (partition, position) -> {

@@ -242,7 +242,10 @@ final class MetricHistoryStore implements AutoCloseable {
           archive.read(
               selections, MetricHistoryResolution.covering(rangeMs), fromMs, archivedUntilMs);
     } catch (IOException e) {
-      log.warn("Failed to read the console's metric history dir={} reason=[{}]", directory, e.toString());
+      log.warn(
+          "Failed to read the console's metric history dir={} reason=[{}]",
+          directory,
+          e.toString());
       older = new MetricSampleTable();
     }
     return older

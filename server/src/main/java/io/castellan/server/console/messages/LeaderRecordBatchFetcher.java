@@ -5,9 +5,9 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.DisplayFormat;
 import io.netty.buffer.ByteBuf;
@@ -101,7 +101,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchSource {
               leader,
               kafka.sendAsync(
                   leader,
-                  KafkaCall.of(request, Fetch.Response.class)
+                  PreparedKafkaRequest.of(request, Fetch.Response.class)
                       .versions(MIN_VERSION, MAX_VERSION)
                       .map(response -> copy(response, copyAllowance))));
         });

@@ -70,8 +70,8 @@ public final class MessageConsoleRoutes {
             "POST",
             MESSAGES,
             "Produce a record",
-            MessageProduceAction.NewMessage.class,
-            MessageProduceAction::produce)
+            ConsoleMessageProducer.NewMessage.class,
+            ConsoleMessageProducer::produce)
         .describedAs(
             input ->
                 "Produce a "

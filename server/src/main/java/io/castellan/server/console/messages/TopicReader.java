@@ -42,7 +42,7 @@ final class TopicReader {
    * @param cursor the position at which the next request continues
    */
   record Step(
-      TopicScan scan,
+      TopicMessageScan scan,
       int partitionCount,
       TopicScanProgress progress,
       String cursor,
@@ -65,7 +65,7 @@ final class TopicReader {
     }
 
     RecordFilter filter = new RecordFilter(query.key(), query.value(), query.header());
-    TopicScan scan =
+    TopicMessageScan scan =
         scan(
             kafka,
             offsets,
@@ -112,7 +112,7 @@ final class TopicReader {
     if (offset >= bounds.highWatermark()) {
       throw ConsoleException.notFound(absent + "Its end offset is " + bounds.highWatermark() + ".");
     }
-    TopicScan scan =
+    TopicMessageScan scan =
         scan(
             kafka,
             offsets,
@@ -130,7 +130,7 @@ final class TopicReader {
     return scan.records().get(0);
   }
 
-  private TopicScan scan(
+  private TopicMessageScan scan(
       KafkaClusterClient kafka,
       TopicOffsets offsets,
       List<PartitionOffsetRange> ranges,
@@ -145,7 +145,7 @@ final class TopicReader {
       throw ConsoleException.unavailable("The console is shutting down.");
     }
     try {
-      return TopicScan.run(
+      return TopicMessageScan.run(
           new LeaderRecordBatchFetcher(kafka, offsets.selected()),
           ranges,
           options,

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics;
-import io.castellan.server.console.client.KafkaCall;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.PreparedKafkaRequest;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.ConsoleSession;
 import io.castellan.server.console.web.OpenApiDescription;
@@ -58,7 +58,7 @@ final class TopicAdminActions {
     CreateTopics.Response.CreatableTopicResult result =
         session
             .kafka()
-            .sendToController(KafkaCall.of(request, CreateTopics.Response.class))
+            .sendToController(PreparedKafkaRequest.of(request, CreateTopics.Response.class))
             .topics()
             .get(0);
     KafkaErrorTranslator.check(
@@ -69,8 +69,8 @@ final class TopicAdminActions {
 
   static String delete(ConsoleSession session, TopicConsoleRoutes.TopicName input) {
     // DeleteTopics v6 replaced the list of topic names with a list of topic names or ids.
-    KafkaCall<?, DeleteTopics.Response> call =
-        KafkaCall.byVersion(
+    PreparedKafkaRequest<?, DeleteTopics.Response> call =
+        PreparedKafkaRequest.byVersion(
             version ->
                 new DeleteTopics.Request(
                     version >= 6
@@ -97,7 +97,7 @@ final class TopicAdminActions {
     CreatePartitions.Response.TopicResult result =
         session
             .kafka()
-            .sendToController(KafkaCall.of(request, CreatePartitions.Response.class))
+            .sendToController(PreparedKafkaRequest.of(request, CreatePartitions.Response.class))
             .results()
             .get(0);
     KafkaErrorTranslator.check(

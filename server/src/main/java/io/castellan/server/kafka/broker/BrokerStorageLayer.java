@@ -4,7 +4,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.ProducerStateSettings;
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.partition.HostedPartitionMetrics;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
@@ -147,7 +147,7 @@ record BrokerStorageLayer(
     return new LogCleaner.Config(
         threads,
         settings.backoffMs(),
-        new LogCleanerThreadResources.Limits(
+        new LogCleanerBuffers.Limits(
             settings.dedupeBufferBytes() / threads,
             settings.loadFactor(),
             settings.ioBufferBytes() / threads / 2),

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.BlockingCalls.await;
+import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.ScramCredential;
@@ -70,7 +70,8 @@ final class InitialScramCredentials {
         error -> complete(written, true, user, error));
     boolean stored = await(written);
     if (stored) {
-      log.info("Created the SCRAM credentials of a user in castellan.initial.scram.users user={}", user);
+      log.info(
+          "Created the SCRAM credentials of a user in castellan.initial.scram.users user={}", user);
     }
     return stored;
   }

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.broker;
 
-import static io.castellan.server.kafka.broker.BlockingCalls.await;
+import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
@@ -78,7 +78,10 @@ final class InitialTopicCreator {
       validated = ValidatedNewTopic.validate(spec, image, config);
     } catch (InvalidAdminRequestException e) {
       if (e.error().code() != ErrorCode.TOPIC_ALREADY_EXISTS) {
-        log.error("Failed to create a topic that is listed in castellan.initial.topics topic={} reason={}", name, e.getMessage());
+        log.error(
+            "Failed to create a topic that is listed in castellan.initial.topics topic={} reason={}",
+            name,
+            e.getMessage());
       }
       done.run();
       return;
@@ -94,7 +97,10 @@ final class InitialTopicCreator {
     if (error == ErrorCode.NONE) {
       log.info("Created a topic that is listed in castellan.initial.topics topic={}", name);
     } else if (error != ErrorCode.TOPIC_ALREADY_EXISTS) {
-      log.error("Failed to create a topic that is listed in castellan.initial.topics topic={} reason={}", name, error);
+      log.error(
+          "Failed to create a topic that is listed in castellan.initial.topics topic={} reason={}",
+          name,
+          error);
       done.run();
       return;
     }

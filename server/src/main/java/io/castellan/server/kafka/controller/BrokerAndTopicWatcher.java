@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.controller.core.TopicAssignmentAndPartitionStates;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
@@ -33,7 +33,7 @@ final class BrokerAndTopicWatcher {
   private final KafkaClusterZnodeReader reader;
   private final Supplier<Map<String, TopicImage>> visibleTopics;
   private final Consumer<ClusterMetadataDelta> publishConfigs;
-  private final Consumer<ControllerEventEffects> outputHandler;
+  private final Consumer<ControllerActionBatch> outputHandler;
   private final Set<String> topicsBeingRead = new HashSet<>();
 
   /**
@@ -48,7 +48,7 @@ final class BrokerAndTopicWatcher {
       KafkaClusterZnodeReader reader,
       Supplier<Map<String, TopicImage>> visibleTopics,
       Consumer<ClusterMetadataDelta> publishConfigs,
-      Consumer<ControllerEventEffects> outputHandler) {
+      Consumer<ControllerActionBatch> outputHandler) {
     this.controller = controller;
     this.reader = reader;
     this.visibleTopics = visibleTopics;
@@ -92,7 +92,7 @@ final class BrokerAndTopicWatcher {
         names -> {
           Set<String> removed = new HashSet<>(controller.topicNames());
           removed.removeAll(names);
-          ControllerEventEffects output = controller.onTopicZnodesRemoved(removed);
+          ControllerActionBatch output = controller.onTopicZnodesRemoved(removed);
           removeUnknownTopics(names, output);
           outputHandler.accept(output);
           Set<String> added = new HashSet<>(names);
@@ -109,7 +109,7 @@ final class BrokerAndTopicWatcher {
    * Removes topics from the client-visible metadata if they are neither in ZooKeeper nor known to
    * this controller, for example because they were deleted while there was no controller.
    */
-  private void removeUnknownTopics(Set<String> names, ControllerEventEffects output) {
+  private void removeUnknownTopics(Set<String> names, ControllerActionBatch output) {
     for (TopicImage visible : visibleTopics.get().values()) {
       String name = visible.name();
       if (!names.contains(name)

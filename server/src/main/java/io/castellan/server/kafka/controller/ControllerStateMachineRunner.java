@@ -3,8 +3,8 @@ package io.castellan.server.kafka.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.channel.ControllerChannelManager;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch.StopReplica;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
 import io.castellan.server.kafka.controller.core.ControllerZnodeWrite;
 import io.castellan.server.kafka.controller.core.ElectionType;
@@ -175,7 +175,7 @@ public final class ControllerStateMachineRunner
     // brokers, which is slow with many topics.
     brokerAndTopicWatcher.refreshTopics();
     adminZnodeWatcher.start();
-    ControllerEventEffects output =
+    ControllerActionBatch output =
         controller.start(initial.brokers, initial.topics, initial.deletions);
     log.info(
         "Controller is ready epoch={} brokers={} topics={}",
@@ -325,7 +325,7 @@ public final class ControllerStateMachineRunner
    * Carries out the ZooKeeper writes, broker requests and metadata changes that the controller
    * state machine returned.
    */
-  void execute(ControllerEventEffects output) {
+  void execute(ControllerActionBatch output) {
     if (stopped) {
       return;
     }

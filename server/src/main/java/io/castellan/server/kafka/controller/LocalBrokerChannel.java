@@ -3,8 +3,8 @@ package io.castellan.server.kafka.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.channel.ControllerChannelManager.ResponseListener;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch.StopReplica;
 import io.castellan.server.kafka.controller.core.LeaderAndIsrUpdate;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
@@ -101,7 +101,7 @@ public final class LocalBrokerChannel {
    * Applies the controller's LeaderAndIsr updates to this broker's own replicas, then publishes the
    * matching cluster metadata change.
    */
-  void applyAndPublish(ControllerEventEffects output, ResponseListener listener) {
+  void applyAndPublish(ControllerActionBatch output, ResponseListener listener) {
     List<LeaderAndIsrUpdate> localStates =
         output.leaderAndIsrUpdates().getOrDefault(brokerId, List.of());
     ClusterMetadataDelta delta = output.delta();
@@ -123,7 +123,7 @@ public final class LocalBrokerChannel {
   }
 
   /** Executes the StopReplica instructions of a controller event that apply to this broker. */
-  void stopReplicas(ControllerEventEffects output, ResponseListener listener) {
+  void stopReplicas(ControllerActionBatch output, ResponseListener listener) {
     for (StopReplica stop : output.stopReplicas()) {
       if (stop.brokerId() == brokerId) {
         stopReplica(stop, listener);

@@ -74,7 +74,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    */
   public interface Task<S> {
     /** Runs the operation on the shard's lane. */
-    void run(S shard, long nowMs, CoordinatorRecordsAndResponses out);
+    void run(S shard, long nowMs, CoordinatorResult out);
   }
 
   private record Marker(long producerId, long offset, boolean committed) {}
@@ -206,7 +206,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       PartitionContext context, CoordinatorLoadResult<S> loadResult, ErrorCode outcome) {
     S shard = loadResult.shard();
     CoordinatorLoader logLoader = loadResult.loader();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     if (outcome != ErrorCode.NONE || !tryInitialize(context, loadResult, out)) {
       scheduleReload(context, outcome);
       return;
@@ -291,9 +291,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    * other partitions are unaffected.
    */
   private boolean tryInitialize(
-      PartitionContext context,
-      CoordinatorLoadResult<S> loadResult,
-      CoordinatorRecordsAndResponses out) {
+      PartitionContext context, CoordinatorLoadResult<S> loadResult, CoordinatorResult out) {
     try {
       loadResult
           .shard()
@@ -326,7 +324,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       return;
     }
     context.shard = null;
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.onUnloaded(now(context), out);
     out.responses().forEach(Runnable::run);
   }
@@ -458,13 +456,13 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           context.loading ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS : ErrorCode.NOT_COORDINATOR);
       return;
     }
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     task.run(shard, now(context), out);
     applyEffects(context, shard, out);
     scheduleTimer(context);
   }
 
-  private void applyEffects(PartitionContext context, S shard, CoordinatorRecordsAndResponses out) {
+  private void applyEffects(PartitionContext context, S shard, CoordinatorResult out) {
     List<Runnable> responses = out.responses();
     if (responses.size() > MAX_INLINE_RESPONSES && context.lane.isRunningInline()) {
       // This task is running inline on the caller's thread, and sending many responses there would
@@ -474,7 +472,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     } else {
       responses.forEach(Runnable::run);
     }
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       if (context.shard != shard) {
         // The shard has been unloaded, so fail its append instead of writing it.
         context.lane.execute(
@@ -504,11 +502,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void onAppended(
-      PartitionContext context,
-      S shard,
-      CoordinatorRecordsAndResponses.Append append,
-      ErrorCode outcome) {
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+      PartitionContext context, S shard, CoordinatorResult.Append append, ErrorCode outcome) {
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(outcome, now(context), next);
     applyEffects(context, shard, next);
     scheduleTimer(context);
@@ -521,10 +516,10 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    */
   private static void onWritten(
       PendingTransactionalRecords open,
-      CoordinatorRecordsAndResponses.Append append,
+      CoordinatorResult.Append append,
       long firstOffset,
       long writtenMs) {
-    CoordinatorRecordsAndResponses.Producer producer = append.producer();
+    CoordinatorResult.Producer producer = append.producer();
     if (producer == null && open.isEmpty()) {
       return;
     }
@@ -538,7 +533,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     }
   }
 
-  private ByteBuf encode(CoordinatorRecordsAndResponses.Append append, long nowMs) {
+  private ByteBuf encode(CoordinatorResult.Append append, long nowMs) {
     ByteBuf out = PooledByteBufAllocator.DEFAULT.ioBuffer(INITIAL_BATCH_BYTES);
     try {
       return encode(append, nowMs, out, compression);
@@ -548,9 +543,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private static ByteBuf encode(
-      CoordinatorRecordsAndResponses.Append append, long nowMs, ByteBuf out, Compression codec) {
+      CoordinatorResult.Append append, long nowMs, ByteBuf out, Compression codec) {
     RecordBatchBuilder batch = new RecordBatchBuilder(out).compression(codec);
-    CoordinatorRecordsAndResponses.Producer producer = append.producer();
+    CoordinatorResult.Producer producer = append.producer();
     if (producer != null) {
       batch.producer(producer.id(), producer.epoch(), RecordBatch.NO_SEQUENCE, true);
     }
@@ -583,7 +578,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       reloadAfterClockJump(context);
       return;
     }
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.onTime(now(context), out);
     applyEffects(context, shard, out);
     scheduleTimer(context);

@@ -40,10 +40,7 @@ public interface CoordinatorShard {
    * @param pending a live view of the keys written by open transactions
    */
   void onLoaded(
-      int leaderEpoch,
-      OpenTransactionRecordKeys pending,
-      long nowMs,
-      CoordinatorRecordsAndResponses out);
+      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorResult out);
 
   /** Called after the records of a committed transaction have been {@link #replay replayed}. */
   void onTransactionCommitted(long nowMs);
@@ -52,7 +49,7 @@ public interface CoordinatorShard {
    * Called when the shard is unloaded, usually after a leader change. Must fail all waiting
    * requests.
    */
-  void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out);
+  void onUnloaded(long nowMs, CoordinatorResult out);
 
   /**
    * Returns the time at which {@link #onTime} must next be called; {@link Long#MAX_VALUE} for
@@ -61,5 +58,5 @@ public interface CoordinatorShard {
   long wakeAtMs();
 
   /** Processes the deadlines that have passed. */
-  void onTime(long nowMs, CoordinatorRecordsAndResponses out);
+  void onTime(long nowMs, CoordinatorResult out);
 }

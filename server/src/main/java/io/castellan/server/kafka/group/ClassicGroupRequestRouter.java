@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupState;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
@@ -37,7 +37,7 @@ public final class ClassicGroupRequestRouter {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (groupId.isEmpty()) {
       out.respond(
           callback,
@@ -90,7 +90,7 @@ public final class ClassicGroupRequestRouter {
    * group determines its type.
    */
   private void convertToClassicGroup(
-      GroupAndCommittedOffsets entry, long nowMs, CoordinatorRecordsAndResponses out) {
+      GroupAndCommittedOffsets entry, long nowMs, CoordinatorResult out) {
     Group previous = entry.group;
     ClassicGroup successor = groups.classicFactory().create(previous.id(), nowMs);
     successor.replace(previous.tombstones());
@@ -104,7 +104,7 @@ public final class ClassicGroupRequestRouter {
       ClassicSyncGroupRequest request,
       Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
       group.sync(request, withRebalanceMetric(group, request, callback), nowMs, out);
@@ -159,7 +159,7 @@ public final class ClassicGroupRequestRouter {
       @Nullable String instanceId,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
       out.respond(callback, group.leave(memberId, instanceId, nowMs, out));

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record CommitOffsetsRequest(
     OffsetCommitterIdentity committer,
-    CoordinatorRecordsAndResponses.@Nullable Producer producer,
+    CoordinatorResult.@Nullable Producer producer,
     List<Offset> offsets) {
 
   /** The offset to commit for one partition. */

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
@@ -107,7 +107,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       GroupAction<G> action,
       Consumer<ErrorCode> onError,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     GroupAndCommittedOffsets existing = groups.get(groupId);
     if (existing != null && type.isInstance(existing.group)) {
       action.run(type.cast(existing.group));
@@ -164,7 +164,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       CommitOffsetsRequest request,
       Consumer<List<ErrorCode>> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     commits.commit(groupId, request, callback, nowMs, out);
   }
 
@@ -202,10 +202,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   /** Deletes a group; see {@link GroupDeletionManager#deleteGroup}. */
   public void deleteGroup(
-      String groupId,
-      Consumer<ErrorCode> callback,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
     deletions.deleteGroup(groupId, callback, nowMs, out);
   }
 
@@ -215,18 +212,17 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Collection<TopicPartition> partitions,
       Consumer<OffsetDeleteResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     deletions.deleteOffsets(groupId, partitions, callback, nowMs, out);
   }
 
   /** Deletes the committed offsets of deleted partitions. */
-  public void onPartitionsDeleted(
-      Collection<TopicPartition> partitions, CoordinatorRecordsAndResponses out) {
+  public void onPartitionsDeleted(Collection<TopicPartition> partitions, CoordinatorResult out) {
     deletions.onPartitionsDeleted(partitions, out);
   }
 
   /** Removes all group state for deleted topics, except committed offsets. */
-  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorResult out) {
     deletions.onTopicsDeleted(topics, nowMs, out);
   }
 
@@ -259,10 +255,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch,
-      OpenTransactionRecordKeys pendingKeys,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      int leaderEpoch, OpenTransactionRecordKeys pendingKeys, long nowMs, CoordinatorResult out) {
     pending.track(pendingKeys);
     replayer.finish(nowMs, out);
     groups.all().forEach(groups::schedule);
@@ -275,7 +268,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onUnloaded(long nowMs, CoordinatorResult out) {
     for (GroupAndCommittedOffsets entry : groups.all()) {
       entry.group.close(ErrorCode.NOT_COORDINATOR, nowMs, out);
     }
@@ -292,7 +285,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTime(long nowMs, CoordinatorResult out) {
     groups.onTime(nowMs, out);
     metadataBudget.update();
     if (nextRetentionCheckMs <= nowMs) {

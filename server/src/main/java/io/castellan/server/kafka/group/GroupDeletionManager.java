@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -53,10 +53,7 @@ final class GroupDeletionManager {
    *     GROUP_ID_NOT_FOUND}, {@code NON_EMPTY_GROUP}, or the append error
    */
   void deleteGroup(
-      String groupId,
-      Consumer<ErrorCode> callback,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      String groupId, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
       out.respond(callback, ErrorCode.GROUP_ID_NOT_FOUND);
@@ -85,7 +82,7 @@ final class GroupDeletionManager {
       GroupAndCommittedOffsets entry,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     String groupId = entry.group.id();
     Set<TopicPartition> toDelete = new HashSet<>(entry.offsets.keySet());
     pending.find((id, partition) -> id.equals(groupId)).values().forEach(toDelete::addAll);
@@ -123,7 +120,7 @@ final class GroupDeletionManager {
       Collection<TopicPartition> partitions,
       Consumer<OffsetDeleteResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry == null) {
       ErrorCode error =
@@ -178,8 +175,7 @@ final class GroupDeletionManager {
         out);
   }
 
-  private void maybeDeleteEmptyClassicGroup(
-      String groupId, long nowMs, CoordinatorRecordsAndResponses out) {
+  private void maybeDeleteEmptyClassicGroup(String groupId, long nowMs, CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null
         && entry.group.kind() == GroupKind.CLASSIC
@@ -204,9 +200,9 @@ final class GroupDeletionManager {
    */
   private static void appendThen(
       List<CoordinatorRecord> records,
-      CoordinatorRecordsAndResponses.CommitCallback callback,
+      CoordinatorResult.CommitCallback callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (records.isEmpty()) {
       callback.onCommitted(ErrorCode.NONE, nowMs, out);
     } else {
@@ -215,7 +211,7 @@ final class GroupDeletionManager {
   }
 
   /** Removes all group state for deleted topics, except committed offsets. */
-  void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {
+  void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorResult out) {
     for (GroupAndCommittedOffsets entry : groups.all()) {
       entry.group.onTopicsDeleted(topics, nowMs, out);
       groups.schedule(entry);
@@ -223,8 +219,7 @@ final class GroupDeletionManager {
   }
 
   /** Deletes the committed offsets of deleted partitions. */
-  void onPartitionsDeleted(
-      Collection<TopicPartition> partitions, CoordinatorRecordsAndResponses out) {
+  void onPartitionsDeleted(Collection<TopicPartition> partitions, CoordinatorResult out) {
     Set<TopicPartition> deleted = Set.copyOf(partitions);
     Map<String, List<TopicPartition>> pendingByGroup =
         pending.find((id, partition) -> deleted.contains(partition));
@@ -245,7 +240,7 @@ final class GroupDeletionManager {
    * Deletes expired offsets, and then groups with no members and no offsets. An offset with a
    * pending transactional commit does not expire.
    */
-  void cleanupExpiredOffsets(long nowMs, CoordinatorRecordsAndResponses out) {
+  void cleanupExpiredOffsets(long nowMs, CoordinatorResult out) {
     Map<String, List<TopicPartition>> pendingByGroup = pending.find((id, partition) -> true);
     for (GroupAndCommittedOffsets entry : groups.all()) {
       List<TopicPartition> expired = entry.expiredOffsets(options.offsetsRetentionMs(), nowMs);
@@ -266,7 +261,7 @@ final class GroupDeletionManager {
       GroupAndCommittedOffsets entry,
       List<TopicPartition> expired,
       DeletionCallback callback,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (!expired.isEmpty()) {
       deleteOffsetsThen(
           entry.group.id(),
@@ -289,11 +284,11 @@ final class GroupDeletionManager {
 
   /** Runs after the offsets have been deleted. */
   private interface DeletionCallback {
-    void onDeleted(long nowMs, CoordinatorRecordsAndResponses next);
+    void onDeleted(long nowMs, CoordinatorResult next);
   }
 
   private void deleteOffsetsOfDeletedTopics(
-      String groupId, Collection<TopicPartition> partitions, CoordinatorRecordsAndResponses out) {
+      String groupId, Collection<TopicPartition> partitions, CoordinatorResult out) {
     if (!partitions.isEmpty()) {
       deleteOffsetsThen(
           groupId,
@@ -317,7 +312,7 @@ final class GroupDeletionManager {
       String groupId,
       Collection<TopicPartition> partitions,
       DeletionCallback callback,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     out.append(
         tombstones(groupId, partitions),
         (error, laterMs, next) -> {
@@ -340,7 +335,7 @@ final class GroupDeletionManager {
   }
 
   private void deleteGroupIfUnused(
-      GroupAndCommittedOffsets entry, long nowMs, CoordinatorRecordsAndResponses out) {
+      GroupAndCommittedOffsets entry, long nowMs, CoordinatorResult out) {
     if (entry.isUnused() && groups.remove(entry)) {
       entry.group.close(ErrorCode.UNKNOWN_MEMBER_ID, nowMs, out);
       List<CoordinatorRecord> tombstones = entry.group.tombstones();

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicGroupRecordSerde;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -65,7 +65,7 @@ final class GroupRecordReplayer {
   }
 
   /** Installs the replayed groups and offsets in the shard once the log is fully loaded. */
-  void finish(long nowMs, CoordinatorRecordsAndResponses out) {
+  void finish(long nowMs, CoordinatorResult out) {
     storedGroups.values().forEach(stored -> groups.restore(stored, nowMs, out));
     modernGroups
         .values()

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.group;
 
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
@@ -56,7 +56,7 @@ final class GroupRegistry {
     return entry;
   }
 
-  void restore(PersistedClassicGroup stored, long nowMs, CoordinatorRecordsAndResponses out) {
+  void restore(PersistedClassicGroup stored, long nowMs, CoordinatorResult out) {
     ClassicGroup group = classicFactory.restore(stored, nowMs);
     put(group);
     group.onLoaded(classicFactory.options().maxMembers(), nowMs, out);
@@ -141,7 +141,7 @@ final class GroupRegistry {
     return first == null ? Long.MAX_VALUE : first.timeMs;
   }
 
-  void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  void onTime(long nowMs, CoordinatorResult out) {
     TimerEntry due;
     while ((due = timers.peek()) != null && due.timeMs <= nowMs) {
       timers.poll();

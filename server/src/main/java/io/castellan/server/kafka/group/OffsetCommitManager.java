@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
@@ -48,7 +48,7 @@ final class OffsetCommitManager {
       CommitOffsetsRequest request,
       Consumer<List<ErrorCode>> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     OffsetCommitPartitionValidator validator = validateCommit(groups.get(groupId), request, nowMs);
     List<CoordinatorRecord> records = new ArrayList<>();
     long[] keyBytes = {0};
@@ -83,8 +83,8 @@ final class OffsetCommitManager {
     }
     GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
     entry.inFlightCommits.add(request);
-    CoordinatorRecordsAndResponses.Producer producer = request.producer();
-    CoordinatorRecordsAndResponses.CommitCallback whenCommitted =
+    CoordinatorResult.Producer producer = request.producer();
+    CoordinatorResult.CommitCallback whenCommitted =
         (error, laterMs, next) -> {
           entry.inFlightCommits.remove(request);
           ErrorCode appendError = GroupAppendErrorMapper.forOffsetCommit(error);

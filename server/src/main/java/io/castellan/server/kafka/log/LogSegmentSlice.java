@@ -125,15 +125,15 @@ public final class LogSegmentSlice {
    *
    * @param untilOffset batches that start at or after this offset are omitted, except the first
    */
-  public List<LogSliceBatchHeader> batches(long untilOffset) {
-    List<LogSliceBatchHeader> batches = new ArrayList<>();
+  public List<RecordBatchSummary> batches(long untilOffset) {
+    List<RecordBatchSummary> batches = new ArrayList<>();
     SegmentBatchHeaderCursor cursor =
         SegmentBatchHeaderCursor.threadLocal().reset(path(), channel(), position, position + size);
     try {
       while (cursor.next() && (batches.isEmpty() || cursor.baseOffset() < untilOffset)) {
         boolean isLegacy = cursor.magic() < RecordBatch.MAGIC;
         batches.add(
-            new LogSliceBatchHeader(
+            new RecordBatchSummary(
                 cursor.baseOffset(),
                 cursor.lastOffset(),
                 cursor.position() - position,

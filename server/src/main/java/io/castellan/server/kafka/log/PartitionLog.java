@@ -61,7 +61,7 @@ public final class PartitionLog {
   private final ProducerStateManager producers;
   private final Path directory;
   private final LeaderEpochFileCache epochs;
-  private final TxnIndexListFile txnIndexes;
+  private final AbortedTxnIndexManifest txnIndexes;
   private final LogSegments segments;
   private final PartitionLogFlusher flusher;
   private final TxnVerificationState guards = new TxnVerificationState();
@@ -712,7 +712,7 @@ public final class PartitionLog {
    *
    * @return false, with the log unchanged, if a source has since been deleted or truncated
    */
-  public boolean replaceSegments(CompactedSegmentReplacement cleaned, long nowMs) {
+  public boolean replaceSegments(CompactedSegmentSwap cleaned, long nowMs) {
     prepareForChange();
     if (closed
         || cleaned.truncationCount() != offsets.truncationCount

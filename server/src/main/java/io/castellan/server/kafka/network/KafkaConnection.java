@@ -84,7 +84,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
   private final StartupGate startupGate;
-  private final HalfClosedConnectionRebalanceTimeout rebalanceTimer;
+  private final AbandonedRebalanceRequestTimer rebalanceTimer;
   private final SocketServerMetrics.Processor socketMetrics;
   private boolean inputDrained;
 
@@ -119,7 +119,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalanceTimer = new HalfClosedConnectionRebalanceTimeout(codecs);
+    this.rebalanceTimer = new AbandonedRebalanceRequestTimer(codecs);
     this.listenerContext = listenerContext;
     this.produceLimiter = listenerContext.produceLimiter();
     this.startupGate = listenerContext.startupGate();

@@ -27,8 +27,8 @@ public final class DelayedFetchTrigger {
    * it.
    *
    * @param partition the partition to watch
-   * @param readableBytes the saved value of {@link DelayedFetchPartitionView#readableBytes}, or of
-   *     {@link DelayedFetchPartitionView#appendedBytes} for a follower
+   * @param readableBytes the saved value of {@link FetchablePartition#readableBytes}, or of {@link
+   *     FetchablePartition#appendedBytes} for a follower
    * @param follower whether the fetch comes from a follower, which may read up to the log end
    *     offset
    * @param lastStableOffset the saved last stable offset for a read_committed consumer, otherwise
@@ -37,7 +37,7 @@ public final class DelayedFetchTrigger {
    *     high watermark; a single transaction marker can make all of those readable
    */
   public record Watch(
-      DelayedFetchPartitionView partition,
+      FetchablePartition partition,
       long readableBytes,
       boolean follower,
       long lastStableOffset,

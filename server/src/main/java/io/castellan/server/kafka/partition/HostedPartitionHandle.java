@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Work that one thread submits for a partition runs in order.
  */
-public final class HostedPartitionHandle implements DelayedFetchPartitionView {
+public final class HostedPartitionHandle implements FetchablePartition {
   private final Partition partition;
 
   HostedPartitionHandle(Partition partition) {

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.FileDeletionQueue;
-import io.castellan.server.kafka.log.LastRecordBatchFingerprint;
+import io.castellan.server.kafka.log.LastBatchChecksum;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.MetaProperties;
 import io.castellan.server.storage.StorageException;
@@ -125,7 +125,7 @@ public final class LogDirectories implements AutoCloseable {
         missing.size(),
         missing.entrySet().stream().limit(10).toList());
     try {
-      EmptyReplicaCreationGuard.recordPossiblyLost(directory, missing.keySet());
+      LostReplicaRecreationGuard.recordPossiblyLost(directory, missing.keySet());
       directory.markPossibleDataLoss();
     } catch (StorageException e) {
       log.warn(
@@ -147,9 +147,9 @@ public final class LogDirectories implements AutoCloseable {
     // the final swap. Either log may have been appended to since.
     Path first = other.directoryOf(partition);
     Path second = directory.directoryOf(partition);
-    if (LastRecordBatchFingerprint.isPrefixOf(second, first)) {
+    if (LastBatchChecksum.isPrefixOf(second, first)) {
       deleteDuplicate(partition, directory, first);
-    } else if (LastRecordBatchFingerprint.isPrefixOf(first, second)) {
+    } else if (LastBatchChecksum.isPrefixOf(first, second)) {
       deleteDuplicate(partition, other, second);
       assign(partition, directory);
     } else {
@@ -256,7 +256,7 @@ public final class LogDirectories implements AutoCloseable {
     for (LogDirectory directory : online()) {
       MetaProperties meta = directory.meta();
       if (isNew(directory) && !assigned.isEmpty()) {
-        EmptyReplicaCreationGuard.recordPossiblyLost(directory, assigned);
+        LostReplicaRecreationGuard.recordPossiblyLost(directory, assigned);
         // Persist the possible-data-loss flag now. Once meta.properties is written, the next
         // startup can no longer tell that this directory is on a new disk.
         directory.markPossibleDataLoss();

@@ -47,7 +47,7 @@ public final class LogManager implements AutoCloseable {
   private final LogDirCheckpointWriter checkpoints;
   private final Map<Lane, StorageLane> storageLanes = new HashMap<>();
   private final Map<LogDirectory, DiskSpaceMonitor> diskSpaceMonitors = new ConcurrentHashMap<>();
-  private final StaleCheckpointEntryTracker deletedLogs = new StaleCheckpointEntryTracker();
+  private final DeletedLogCheckpointTracker deletedLogs = new DeletedLogCheckpointTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
 
   private volatile boolean skipsCleanShutdown;
@@ -94,7 +94,7 @@ public final class LogManager implements AutoCloseable {
     return checkpoints;
   }
 
-  StaleCheckpointEntryTracker deletedLogs() {
+  DeletedLogCheckpointTracker deletedLogs() {
     return deletedLogs;
   }
 

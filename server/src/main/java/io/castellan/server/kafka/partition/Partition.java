@@ -65,7 +65,7 @@ public final class Partition {
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile TopicConfig config;
-  private final TopicIdPersistenceTracker topicIdState = new TopicIdPersistenceTracker();
+  private final TopicIdWriteTracker topicIdState = new TopicIdWriteTracker();
 
   private volatile long readableBytes;
   private volatile long appendedBytes;
@@ -256,7 +256,7 @@ public final class Partition {
     return first;
   }
 
-  TopicIdPersistenceTracker topicIdState() {
+  TopicIdWriteTracker topicIdState() {
     return topicIdState;
   }
 

@@ -68,14 +68,14 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private final Config managerConfig;
   private final LogDirectories directories;
   private final Clock clock;
-  private final EmptyReplicaCreationGuard lostLogGuard;
+  private final LostReplicaRecreationGuard lostLogGuard;
   private final LogManager logManager;
   private final HostedPartitionRegistry registry;
   private final Listener listener;
   private final Runnable requestLeaderAndIsr;
   private final PartitionReplicationContext replicationContext;
   private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
-  private final StaleCheckpointEntryTracker deletedLogs;
+  private final DeletedLogCheckpointTracker deletedLogs;
   private final AtomicBoolean reportScheduled = new AtomicBoolean();
   private final AtomicInteger stopsInFlight = new AtomicInteger();
 
@@ -95,7 +95,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     this.directories = logManager.directories();
     this.deletedLogs = logManager.deletedLogs();
     this.clock = logManager.clock();
-    this.lostLogGuard = new EmptyReplicaCreationGuard(directories);
+    this.lostLogGuard = new LostReplicaRecreationGuard(directories);
   }
 
   /**

@@ -10,7 +10,7 @@ import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerClientTlsSaslInitializer;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
-import io.castellan.server.kafkaclient.ClientConfigLoginFactory;
+import io.castellan.server.kafkaclient.CommandConfigSaslLoginFactory;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -41,7 +41,7 @@ final class BlockingKafkaClient implements AutoCloseable {
    * @throws IOException if a file cannot be read or a login fails
    */
   BlockingKafkaClient(KafkaClientSecurityConfig security) throws IOException {
-    SaslClientLogin login = ClientConfigLoginFactory.create(security);
+    SaslClientLogin login = CommandConfigSaslLoginFactory.create(security);
     TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
     this.transport =
         baseTransport.withSecurity(new BrokerClientTlsSaslInitializer(tls, login, 0, codecs));

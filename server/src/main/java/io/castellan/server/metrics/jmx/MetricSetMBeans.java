@@ -111,7 +111,7 @@ final class MetricSetMBeans<E> {
                 .append(UNQUOTED.matcher(value).matches() ? value : ObjectName.quote(value)));
     metricsByMBean.forEach(
         (mbeanName, metrics) -> {
-          MetricAttributes attributes = new MetricAttributes(newMeter);
+          MetricMBeanAttributesBuilder attributes = new MetricMBeanAttributesBuilder(newMeter);
           metrics.forEach(metric -> attributes.add(metric, () -> metric.read(registration.entity)));
           ObjectName name = objectName(mbeanName + keyProperties);
           registration.names.add(name);

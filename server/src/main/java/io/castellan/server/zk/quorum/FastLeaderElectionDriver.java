@@ -8,7 +8,7 @@ import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
 import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
-import io.castellan.server.zk.zab.election.FastLeaderElectionOutput;
+import io.castellan.server.zk.zab.election.FastLeaderElectionStepResult;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
@@ -170,11 +170,12 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
         });
   }
 
-  private void execute(FastLeaderElectionOutput output) {
+  private void execute(FastLeaderElectionStepResult output) {
     execute(output, port::send);
   }
 
-  private void execute(FastLeaderElectionOutput output, BiConsumer<Long, ElectionMessage> sender) {
+  private void execute(
+      FastLeaderElectionStepResult output, BiConsumer<Long, ElectionMessage> sender) {
     if (stopped || adopting) {
       // Send nothing while stopped or while adopting a newer config. The other servers resend their
       // votes once the election restarts.

@@ -7,7 +7,7 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.zab.ForeignEpochDetector;
-import io.castellan.server.zk.zab.PeerEpochsAndZxidRange;
+import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabFollowerRole;
 import io.castellan.server.zk.zab.ZabLeaderRole;
@@ -147,7 +147,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         result.vote().peerEpoch(),
         result.round());
     metrics.onElected(nowMs() - lookingSinceMs);
-    PeerEpochsAndZxidRange diskState = storage.diskState(config.serverId());
+    QuorumPeerLogPosition diskState = storage.diskState(config.serverId());
     if (result.state() == PeerState.LEADING) {
       becomeLeader(diskState);
     } else {
@@ -167,7 +167,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     tick(roleGeneration);
   }
 
-  private void becomeLeader(PeerEpochsAndZxidRange diskState) {
+  private void becomeLeader(QuorumPeerLogPosition diskState) {
     ZabLeaderRole leaderRole = roleFactory.newLeader(diskState);
     leaderRole.setElectionView(electionDriver::currentEpochOf, electionDriver::wasLookingSince);
     pipeline.setRole(leaderRole);
@@ -175,7 +175,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     connections.setAcceptMode(ZabConnectionManager.AcceptMode.ACCEPTING);
   }
 
-  private void becomeLearner(PeerEpochsAndZxidRange diskState, long leader) {
+  private void becomeLearner(QuorumPeerLogPosition diskState, long leader) {
     syncStartMs = nowMs();
     if (quorumConfig.isObserver()) {
       ZabObserverRole observerRole = roleFactory.newObserver(diskState, leader);

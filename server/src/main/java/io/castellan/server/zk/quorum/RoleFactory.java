@@ -2,14 +2,14 @@ package io.castellan.server.zk.quorum;
 
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZooRoles;
-import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.txn.ZkSessionValidator;
 import io.castellan.server.zk.txn.ZkTxnPreparer;
 import io.castellan.server.zk.zab.CommittedProposalCache;
 import io.castellan.server.zk.zab.LearnerReconfigHandler;
 import io.castellan.server.zk.zab.LearnerSyncReceiver;
-import io.castellan.server.zk.zab.PeerEpochsAndZxidRange;
+import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.ZabFollowerRole;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabObserverRole;
@@ -44,7 +44,7 @@ public final class RoleFactory {
     this.preparerFactory = preparerFactory;
   }
 
-  ZabLeaderRole newLeader(PeerEpochsAndZxidRange diskState) {
+  ZabLeaderRole newLeader(QuorumPeerLogPosition diskState) {
     pipeline.sessions().collectTouches(false);
     return new ZabLeaderRole(
         diskState,
@@ -52,7 +52,7 @@ public final class RoleFactory {
         config.quorumConfig(),
         pipeline.tree(),
         committedLog,
-        new LeaderSessionTrackerAdapter(
+        new DefaultLeaderSessionTracker(
             pipeline.sessions(), pipeline.lane().clock(), this::mayBeRemoteLocalSession),
         preparerFactory);
   }
@@ -66,7 +66,7 @@ public final class RoleFactory {
         && sessionId >>> SERVER_ID_SHIFT != (config.serverId() & 0xff);
   }
 
-  ZabFollowerRole newFollower(PeerEpochsAndZxidRange diskState, long leader) {
+  ZabFollowerRole newFollower(QuorumPeerLogPosition diskState, long leader) {
     pipeline.sessions().collectTouches(true);
     ZabFollowerRole follower =
         new ZabFollowerRole(
@@ -80,7 +80,7 @@ public final class RoleFactory {
     return follower;
   }
 
-  ZabObserverRole newObserver(PeerEpochsAndZxidRange diskState, long leader) {
+  ZabObserverRole newObserver(QuorumPeerLogPosition diskState, long leader) {
     pipeline.sessions().collectTouches(true);
     ZabObserverRole observer =
         new ZabObserverRole(
@@ -94,7 +94,7 @@ public final class RoleFactory {
     return observer;
   }
 
-  private LearnerSyncReceiver newSyncReceiver(PeerEpochsAndZxidRange diskState, long leader) {
+  private LearnerSyncReceiver newSyncReceiver(QuorumPeerLogPosition diskState, long leader) {
     return new LearnerSyncReceiver(
         diskState,
         committedLog,

@@ -8,7 +8,7 @@ import io.castellan.server.zk.store.TxnLogDiffSyncSource;
 import io.castellan.server.zk.store.ZabEpochFiles;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
-import io.castellan.server.zk.zab.PeerEpochsAndZxidRange;
+import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.Zxid;
 import java.util.function.Supplier;
@@ -69,8 +69,8 @@ public final class ZabDiskActionExecutor {
    * Returns this server's acceptedEpoch, currentEpoch and range of stored zxids, which a new
    * leader, follower or observer role starts from.
    */
-  PeerEpochsAndZxidRange diskState(long serverId) {
-    return new PeerEpochsAndZxidRange(
+  QuorumPeerLogPosition diskState(long serverId) {
+    return new QuorumPeerLogPosition(
         serverId,
         acceptedEpoch,
         currentEpoch,

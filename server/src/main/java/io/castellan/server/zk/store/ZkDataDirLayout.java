@@ -130,7 +130,9 @@ public record ZkDataDirLayout(Path snapshotDirectory, Path logDirectory) {
       for (Path file : files) {
         if (!file.endsWith(PreallocatedTxnLog.NAME)) {
           DurableFileOps.delete(file);
-          log.info("Deleted an incomplete ZooKeeper snapshot that the previous process left behind file={}", file);
+          log.info(
+              "Deleted an incomplete ZooKeeper snapshot that the previous process left behind file={}",
+              file);
         }
       }
     } catch (IOException e) {

@@ -20,7 +20,7 @@ final class LeaderActivation {
   /** Highest epoch that fits in the upper 32 bits of a non-negative zxid. */
   private static final long MAX_EPOCH = Integer.MAX_VALUE;
 
-  private final PeerEpochsAndZxidRange diskState;
+  private final QuorumPeerLogPosition diskState;
   private final ZabLeaderConfig config;
   private final ZabEpochNegotiator epochNegotiator;
   private final ConnectedLearnerRegistry learners;
@@ -36,7 +36,7 @@ final class LeaderActivation {
   private long lastProgressMs;
 
   LeaderActivation(
-      PeerEpochsAndZxidRange diskState,
+      QuorumPeerLogPosition diskState,
       ZabLeaderConfig config,
       ConnectedLearnerRegistry learners,
       LeaderReconfigHandler reconfigHandler,

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * running one of these steps too early.
  */
 public final class LearnerSyncReceiver {
-  private final PeerEpochsAndZxidRange diskState;
+  private final QuorumPeerLogPosition diskState;
   private final CommittedProposalCache committedLog;
   private final DataTreeOptions treeOptions;
   private final LearnerReconfigHandler reconfigHandler;
@@ -67,7 +67,7 @@ public final class LearnerSyncReceiver {
   private ZabMessage.@Nullable InformAndActivate reconfig;
 
   public LearnerSyncReceiver(
-      PeerEpochsAndZxidRange diskState,
+      QuorumPeerLogPosition diskState,
       CommittedProposalCache committedLog,
       DataTreeOptions treeOptions,
       LearnerReconfigHandler reconfigHandler) {

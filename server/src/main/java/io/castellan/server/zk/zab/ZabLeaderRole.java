@@ -37,7 +37,7 @@ public final class ZabLeaderRole implements ZabRole {
    *     requests into transactions
    */
   public ZabLeaderRole(
-      PeerEpochsAndZxidRange diskState,
+      QuorumPeerLogPosition diskState,
       ZabLeaderConfig config,
       QuorumConfigTracker quorumConfig,
       ZnodeTree tree,

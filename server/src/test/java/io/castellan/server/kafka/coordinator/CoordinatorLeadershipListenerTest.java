@@ -154,16 +154,13 @@ class CoordinatorLeadershipListenerTest {
 
     @Override
     public void onLoaded(
-        int leaderEpoch,
-        OpenTransactionRecordKeys pending,
-        long nowMs,
-        CoordinatorRecordsAndResponses out) {}
+        int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorResult out) {}
 
     @Override
     public void onTransactionCommitted(long nowMs) {}
 
     @Override
-    public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {}
+    public void onUnloaded(long nowMs, CoordinatorResult out) {}
 
     @Override
     public long wakeAtMs() {
@@ -171,6 +168,6 @@ class CoordinatorLeadershipListenerTest {
     }
 
     @Override
-    public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {}
+    public void onTime(long nowMs, CoordinatorResult out) {}
   }
 }

@@ -98,10 +98,7 @@ class CoordinatorRuntimeTest {
 
     @Override
     public void onLoaded(
-        int leaderEpoch,
-        OpenTransactionRecordKeys pending,
-        long nowMs,
-        CoordinatorRecordsAndResponses out) {
+        int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorResult out) {
       if (events.contains("a=contradiction")) {
         throw new IllegalStateException("inconsistent state for key a");
       }
@@ -114,7 +111,7 @@ class CoordinatorRuntimeTest {
     }
 
     @Override
-    public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
+    public void onUnloaded(long nowMs, CoordinatorResult out) {
       events.add("unloaded");
     }
 
@@ -124,7 +121,7 @@ class CoordinatorRuntimeTest {
     }
 
     @Override
-    public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+    public void onTime(long nowMs, CoordinatorResult out) {
       events.add("alarm");
       wakeAtMs = Long.MAX_VALUE;
     }

@@ -154,7 +154,7 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
     CoordinatorLoader loader =
         new CoordinatorLoader(new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()));
     read(0, 0, FetchIsolation.LOG_END, loader);
-    shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorRecordsAndResponses());
+    shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorResult());
   }
 
   @Override

@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicGroupState;
@@ -62,17 +62,17 @@ class GroupCoordinatorShardTest {
       fresh.replay(
           ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
     }
-    fresh.onLoaded(0, () -> pending, nowMs, new CoordinatorRecordsAndResponses());
+    fresh.onLoaded(0, () -> pending, nowMs, new CoordinatorResult());
     return fresh;
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       if (appendResult == ErrorCode.NONE) {
         log.addAll(append.records());
       }
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(appendResult, nowMs, next);
       applyEffects(next);
     }
@@ -80,7 +80,7 @@ class GroupCoordinatorShardTest {
 
   private List<ErrorCode> commit(String groupId, int generation, long offset, String metadata) {
     AtomicReference<List<ErrorCode>> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.commit(
         groupId,
         new CommitOffsetsRequest(
@@ -99,7 +99,7 @@ class GroupCoordinatorShardTest {
   private void advanceTime(long ms) {
     nowMs += ms;
     if (shard.wakeAtMs() <= nowMs) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       shard.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -107,7 +107,7 @@ class GroupCoordinatorShardTest {
 
   private ClassicJoinGroupResult join(String groupId) {
     AtomicReference<ClassicJoinGroupResult> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard
         .classic()
         .join(
@@ -132,7 +132,7 @@ class GroupCoordinatorShardTest {
 
   private ClassicSyncGroupResult sync(String groupId, ClassicJoinGroupResult joined) {
     AtomicReference<ClassicSyncGroupResult> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard
         .classic()
         .sync(
@@ -243,7 +243,7 @@ class GroupCoordinatorShardTest {
     ClassicJoinGroupResult joined = join("g");
     sync("g", joined);
     AtomicReference<List<ErrorCode>> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.commit(
         "g",
         new CommitOffsetsRequest(
@@ -280,7 +280,7 @@ class GroupCoordinatorShardTest {
   void failsWaitingJoinsWithNotCoordinatorOnUnload() {
     sync("g", join("g"));
     AtomicReference<ClassicJoinGroupResult> waiting = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard
         .classic()
         .join(
@@ -302,7 +302,7 @@ class GroupCoordinatorShardTest {
     applyEffects(out);
     assertNull(waiting.get());
 
-    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
+    CoordinatorResult unloadEffects = new CoordinatorResult();
     shard.onUnloaded(nowMs, unloadEffects);
     applyEffects(unloadEffects);
 
@@ -314,7 +314,7 @@ class GroupCoordinatorShardTest {
   @Test
   void doesNotCreateGroupWhenFirstMemberIsRejected() {
     AtomicReference<ClassicJoinGroupResult> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     int tooShortMs = 1;
     shard
         .classic()
@@ -370,7 +370,7 @@ class GroupCoordinatorShardTest {
 
   private ErrorCode deleteOffset(String groupId, TopicPartition partition) {
     AtomicReference<OffsetDeleteResult> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.deleteOffsets(groupId, List.of(partition), response::set, nowMs, out);
     applyEffects(out);
     return requireNonNull(response.get()).error();
@@ -388,10 +388,10 @@ class GroupCoordinatorShardTest {
   void offsetCommittedDuringGroupDeletionIsKept() {
     commit("g", -1, 7, "");
     AtomicReference<ErrorCode> deleted = new AtomicReference<>();
-    CoordinatorRecordsAndResponses deletion = new CoordinatorRecordsAndResponses();
+    CoordinatorResult deletion = new CoordinatorResult();
     shard.deleteGroup("g", deleted::set, nowMs, deletion);
     AtomicReference<List<ErrorCode>> committed = new AtomicReference<>();
-    CoordinatorRecordsAndResponses later = new CoordinatorRecordsAndResponses();
+    CoordinatorResult later = new CoordinatorResult();
     CommittedOffset eight = new CommittedOffset(8, 3, "", nowMs, -1);
     shard.commit(
         "g",
@@ -417,8 +417,8 @@ class GroupCoordinatorShardTest {
   void deletingGroupOrTopicAlsoDeletesInFlightOffsetCommit() {
     commit("g", -1, 7, "");
     for (boolean byTopic : new boolean[] {false, true}) {
-      CoordinatorRecordsAndResponses earlier = beginCommit(8);
-      CoordinatorRecordsAndResponses deletion = new CoordinatorRecordsAndResponses();
+      CoordinatorResult earlier = beginCommit(8);
+      CoordinatorResult deletion = new CoordinatorResult();
       if (byTopic) {
         shard.onPartitionsDeleted(List.of(T0), deletion);
       } else {
@@ -452,7 +452,7 @@ class GroupCoordinatorShardTest {
         Set.copyOf(log));
 
     log.clear();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.onPartitionsDeleted(List.of(other), out);
     applyEffects(out);
     assertEquals(
@@ -477,8 +477,8 @@ class GroupCoordinatorShardTest {
   void offsetWithInFlightCommitDoesNotExpire() {
     commit("g", -1, 7, "");
     nowMs += RETENTION_MS + CHECK_MS;
-    CoordinatorRecordsAndResponses commit = beginCommit(8);
-    CoordinatorRecordsAndResponses expiry = new CoordinatorRecordsAndResponses();
+    CoordinatorResult commit = beginCommit(8);
+    CoordinatorResult expiry = new CoordinatorResult();
     shard.onTime(nowMs, expiry);
     applyEffects(commit);
     applyEffects(expiry);
@@ -489,10 +489,10 @@ class GroupCoordinatorShardTest {
 
   /**
    * Starts an offset commit for group "g". The commit is written to the log only when the test
-   * applies the returned {@link CoordinatorRecordsAndResponses}.
+   * applies the returned {@link CoordinatorResult}.
    */
-  private CoordinatorRecordsAndResponses beginCommit(long offset) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+  private CoordinatorResult beginCommit(long offset) {
+    CoordinatorResult out = new CoordinatorResult();
     shard.commit(
         "g",
         new CommitOffsetsRequest(
@@ -509,7 +509,7 @@ class GroupCoordinatorShardTest {
 
   private ErrorCode deleteGroup(String groupId) {
     AtomicReference<ErrorCode> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.deleteGroup(groupId, response::set, nowMs, out);
     applyEffects(out);
     return requireNonNull(response.get());

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
@@ -42,7 +42,7 @@ class JoinGroupMetadataMemoryLimiterTest {
             GroupMetricsListener.NOOP,
             () -> ErrorCode.NONE,
             budget);
-    shard.onLoaded(0, OpenTransactionRecordKeys.NONE, 0, new CoordinatorRecordsAndResponses());
+    shard.onLoaded(0, OpenTransactionRecordKeys.NONE, 0, new CoordinatorResult());
     return shard;
   }
 
@@ -63,7 +63,7 @@ class JoinGroupMetadataMemoryLimiterTest {
             false,
             true);
     List<ClassicJoinGroupResult> results = new ArrayList<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.classic().join(groupId, request, results::add, 0, out);
     out.responses().forEach(Runnable::run);
     return results.get(0);
@@ -98,21 +98,19 @@ class JoinGroupMetadataMemoryLimiterTest {
 
   @Test
   void leaveGroupFreesMemoryReservedForMemberMetadata() {
-    firstShard
-        .classic()
-        .leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorRecordsAndResponses());
+    firstShard.classic().leave("a", largeMemberId, null, error -> {}, 0, new CoordinatorResult());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void memberSessionExpiryFreesMemoryReservedForItsMetadata() {
-    firstShard.onTime(SESSION_MS + 1, new CoordinatorRecordsAndResponses());
+    firstShard.onTime(SESSION_MS + 1, new CoordinatorResult());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 
   @Test
   void unloadingCoordinatorShardFreesMemoryReservedForMemberMetadata() {
-    firstShard.onUnloaded(0, new CoordinatorRecordsAndResponses());
+    firstShard.onUnloaded(0, new CoordinatorResult());
     assertEquals(ErrorCode.NONE, joinOnSecondShard(60_000));
   }
 }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
@@ -74,7 +74,7 @@ class OffsetCommitSimulationTest {
           group,
           partition,
           step,
-          new CoordinatorRecordsAndResponses.Producer(producer, (short) 0),
+          new CoordinatorResult.Producer(producer, (short) 0),
           this::countCommit);
     } else if (roll < 40) {
       if (inTransaction.remove(producer)) {

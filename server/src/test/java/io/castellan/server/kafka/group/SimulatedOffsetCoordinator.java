@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorCheckpointStore;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.coordinator.InMemoryCompactedCoordinatorLog;
@@ -102,7 +102,7 @@ public final class SimulatedOffsetCoordinator {
       String group,
       TopicPartition partition,
       long offset,
-      CoordinatorRecordsAndResponses.@Nullable Producer producer,
+      CoordinatorResult.@Nullable Producer producer,
       Consumer<ErrorCode> callback) {
     CommitOffsetsRequest request =
         new CommitOffsetsRequest(

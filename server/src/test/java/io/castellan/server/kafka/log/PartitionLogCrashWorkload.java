@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.cleaner.CleanableRange;
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.cleaner.LogCompactionPass;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
@@ -66,8 +66,8 @@ final class PartitionLogCrashWorkload {
     RECREATE_TOPIC
   }
 
-  private static final LogCleanerThreadResources.Limits LIMITS =
-      new LogCleanerThreadResources.Limits(1 << 16, 0.9, 1000);
+  private static final LogCleanerBuffers.Limits LIMITS =
+      new LogCleanerBuffers.Limits(1 << 16, 0.9, 1000);
 
   private final Random random;
   private final SimulatedDiskJournal journal;
@@ -294,8 +294,7 @@ final class PartitionLogCrashWorkload {
     }
     flushClosed(); // the log cleaner also flushes closed segments before it compacts them
     checkpoint();
-    try (LogCleanerThreadResources resources =
-            new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);
+    try (LogCleanerBuffers resources = new LogCleanerBuffers(LIMITS, bytes -> {}, () -> false);
         LogCompactionPass compaction =
             LogCompactionPass.begin(log, config, range, resources, PartitionLogFixture.NOW)) {
       while (compaction.hasNext()) {

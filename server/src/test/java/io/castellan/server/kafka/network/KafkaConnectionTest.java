@@ -120,7 +120,7 @@ class KafkaConnectionTest {
             "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
     sendSyncGroup();
     halfClose();
-    advanceTime(HalfClosedConnectionRebalanceTimeout.GRACE_MS - 1);
+    advanceTime(AbandonedRebalanceRequestTimer.GRACE_MS - 1);
     syncs.get(0).send(syncResponse(0));
     advanceTime(0);
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());

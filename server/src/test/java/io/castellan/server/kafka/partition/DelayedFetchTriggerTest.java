@@ -107,7 +107,7 @@ class DelayedFetchTriggerTest {
         woken::incrementAndGet);
   }
 
-  private static final class FakePartition implements DelayedFetchPartitionView {
+  private static final class FakePartition implements FetchablePartition {
     private final Lane lane;
     private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
     private long readable;

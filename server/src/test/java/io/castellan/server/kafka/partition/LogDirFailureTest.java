@@ -11,7 +11,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogConfigFixtures;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.lane.Clock;
@@ -305,10 +305,7 @@ class LogDirFailureTest {
               directory -> {})) {
         cleaner.update(
             new LogCleaner.Config(
-                1,
-                50,
-                new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1 << 16),
-                Double.MAX_VALUE));
+                1, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
         HostedPartitionHandle compacted = healthy;
         ReplicaManagerFixture.await(() -> compacted.view().sizeInBytes() < log.sizeInBytes());
       }

@@ -11,7 +11,7 @@ import io.castellan.server.kafka.log.FileDeletionQueue;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
 import io.castellan.server.kafka.log.cleaner.CleanableRange;
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.cleaner.CompactionTask;
 import io.castellan.server.kafka.partition.cleaner.LogCleanerManager;
@@ -98,9 +98,9 @@ class LogDirMoveConcurrencyTest {
   @Test
   void compactionOfOldLogIsAbortedAfterMove() {
     AtomicBoolean moved = new AtomicBoolean();
-    LogCleanerThreadResources resources =
-        new LogCleanerThreadResources(
-            new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1000),
+    LogCleanerBuffers resources =
+        new LogCleanerBuffers(
+            new LogCleanerBuffers.Limits(1 << 20, 0.9, 1000),
             bytes -> {
               if (moved.compareAndSet(false, true)) {
                 move();

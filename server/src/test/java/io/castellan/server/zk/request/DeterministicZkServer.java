@@ -11,8 +11,8 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
+import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
 import io.castellan.server.zk.pipeline.GroupCommitPolicy;
-import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
 import io.castellan.server.zk.pipeline.ZkSnapshotPersister;
 import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
@@ -110,7 +110,7 @@ final class DeterministicZkServer {
             lane,
             tree,
             sessions,
-            new ZkStandaloneRole(preparer, tree, new LeaderSessionTrackerAdapter(sessions, clock)),
+            new ZkStandaloneRole(preparer, tree, new DefaultLeaderSessionTracker(sessions, clock)),
             new TxnLogAppender(
                 logLane,
                 writer,

@@ -2,7 +2,7 @@ package io.castellan.server.zk.zab;
 
 import io.castellan.server.lane.Clock;
 import io.castellan.server.simulation.DiscreteEventSimulation;
-import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.session.TrackedZkSession;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -61,13 +61,13 @@ final class SimulatedSessionTracker implements LeaderSessionTracker {
           }
         };
     this.tracker = new SessionTracker(SimulatedZabServer.TIMEOUTS.tickMs());
-    this.tracked = new LeaderSessionTrackerAdapter(tracker, clock);
+    this.tracked = new DefaultLeaderSessionTracker(tracker, clock);
   }
 
   /** Discards all in-memory state, as a process restart does. */
   void restart() {
     tracker = new SessionTracker(SimulatedZabServer.TIMEOUTS.tickMs());
-    tracked = new LeaderSessionTrackerAdapter(tracker, clock);
+    tracked = new DefaultLeaderSessionTracker(tracker, clock);
     waiting.clear();
   }
 

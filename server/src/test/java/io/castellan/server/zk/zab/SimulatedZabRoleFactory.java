@@ -12,7 +12,7 @@ import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 /** Creates the leader, follower and observer roles for a simulated server. */
 record SimulatedZabRoleFactory(
     SimulatedEnsemble cluster,
-    PeerEpochsAndZxidRange diskState,
+    QuorumPeerLogPosition diskState,
     QuorumConfigTracker quorumConfig,
     CommittedProposalCache committedLog,
     SimulatedSessionTracker sessions) {

@@ -11,7 +11,7 @@ import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
 import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
-import io.castellan.server.zk.zab.election.FastLeaderElectionOutput;
+import io.castellan.server.zk.zab.election.FastLeaderElectionStepResult;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.OpCode;
@@ -219,7 +219,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
         });
   }
 
-  private void execute(FastLeaderElection current, FastLeaderElectionOutput output) {
+  private void execute(FastLeaderElection current, FastLeaderElectionStepResult output) {
     if (adopting) {
       return;
     }
@@ -244,8 +244,8 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private void begin(ZabElectionResult result) {
     roleGeneration++;
     simulation.trace("server " + id() + " " + result);
-    PeerEpochsAndZxidRange diskState =
-        new PeerEpochsAndZxidRange(
+    QuorumPeerLogPosition diskState =
+        new QuorumPeerLogPosition(
             id(),
             acceptedEpoch,
             currentEpoch,

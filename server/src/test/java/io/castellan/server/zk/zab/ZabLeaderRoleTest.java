@@ -8,7 +8,7 @@ import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
-import io.castellan.server.zk.pipeline.LeaderSessionTrackerAdapter;
+import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
 import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -48,13 +48,13 @@ class ZabLeaderRoleTest {
     sessions.add(CLIENT, 1000, 0);
     ZabLeaderRole leader =
         new ZabLeaderRole(
-            new PeerEpochsAndZxidRange(3, 0, 0, 0, 0, false),
+            new QuorumPeerLogPosition(3, 0, 0, 0, 0, false),
             new ZabLeaderConfig(
                 TIMEOUTS, forceSnapshotSync, true, false, epochLimitMs, ObserverSyncLimits.DEFAULT),
             new QuorumConfigTracker(MEMBERS, MEMBERS, true),
             tree,
             committedLog,
-            new LeaderSessionTrackerAdapter(sessions, Clock.SYSTEM),
+            new DefaultLeaderSessionTracker(sessions, Clock.SYSTEM),
             check ->
                 new ZkTxnPreparer(
                     new ZkAclChecker(true, ZkAuthSchemeRegistry.DEFAULT),

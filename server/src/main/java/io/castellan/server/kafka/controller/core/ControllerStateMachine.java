@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Each event is routed to {@link PartitionStateMachine}, {@link ReassignmentManager}, {@link
  * IsrChangeProcessor}, {@link PartitionLeaderElectionManager} or {@link TopicDeletionManager},
  * which share a {@link ControllerContext}. Their effects are returned as one {@link
- * ControllerEventEffects}.
+ * ControllerActionBatch}.
  */
 public final class ControllerStateMachine {
   /** The sentinel leader epoch in a StopReplica request for a topic that is being deleted. */
@@ -83,7 +83,7 @@ public final class ControllerStateMachine {
 
   /**
    * Returns whether the partition has no ZooKeeper write in flight. When a pending write completes,
-   * the partition appears in {@link ControllerEventEffects#completedWrites()}.
+   * the partition appears in {@link ControllerActionBatch#completedWrites()}.
    */
   public boolean hasNoPendingWrite(TopicPartition topicPartition) {
     ControllerTopicState topic = context.topics.get(topicPartition.topic());
@@ -105,7 +105,7 @@ public final class ControllerStateMachine {
    * Takes over the cluster state read from ZooKeeper after the election. Sends every live replica
    * its current state and fixes partitions that need a new leader or ISR.
    */
-  public ControllerEventEffects start(
+  public ControllerActionBatch start(
       Map<Integer, BrokerImage> brokers,
       Collection<TopicAssignmentAndPartitionStates> snapshots,
       Set<String> deleteRequests) {
@@ -125,7 +125,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles a change in the set of live brokers. */
-  public ControllerEventEffects onBrokersChanged(Map<Integer, BrokerImage> brokers) {
+  public ControllerActionBatch onBrokersChanged(Map<Integer, BrokerImage> brokers) {
     return process(
         output -> {
           Set<Integer> deadBrokers = new HashSet<>();
@@ -165,13 +165,13 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topics that were newly read from ZooKeeper. */
-  public ControllerEventEffects onNewTopics(
+  public ControllerActionBatch onNewTopics(
       Collection<TopicAssignmentAndPartitionStates> snapshots) {
     return process(output -> addTopics(snapshots, output));
   }
 
   /** Handles a change of a topic's znode, which may add partitions. */
-  public ControllerEventEffects onTopicChanged(String name, TopicZnode znode, int version) {
+  public ControllerActionBatch onTopicChanged(String name, TopicZnode znode, int version) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -196,7 +196,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles a topic config change, which may enable unclean leader election. */
-  public ControllerEventEffects onTopicConfigChanged(String name) {
+  public ControllerActionBatch onTopicConfigChanged(String name) {
     return onTopic(
         name,
         (topic, output) ->
@@ -204,7 +204,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles a change of the cluster-wide topic defaults. */
-  public ControllerEventEffects onClusterConfigChanged() {
+  public ControllerActionBatch onClusterConfigChanged() {
     return process(
         output ->
             context
@@ -219,7 +219,7 @@ public final class ControllerStateMachine {
    * Handles topic znodes that were removed externally. The replicas are stopped but keep their
    * logs.
    */
-  public ControllerEventEffects onTopicZnodesRemoved(Collection<String> names) {
+  public ControllerActionBatch onTopicZnodesRemoved(Collection<String> names) {
     return process(
         output -> {
           for (String name : names) {
@@ -245,7 +245,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topic deletion requests. */
-  public ControllerEventEffects onDeleteRequests(Collection<String> names) {
+  public ControllerActionBatch onDeleteRequests(Collection<String> names) {
     return process(output -> deletions.onDeleteRequests(names, output));
   }
 
@@ -255,7 +255,7 @@ public final class ControllerStateMachine {
    * @param version the new data version, or -1 if another client changed the znode first. That
    *     change arrives later through {@link #onTopicChanged}
    */
-  public ControllerEventEffects onTopicWritten(String name, int version) {
+  public ControllerActionBatch onTopicWritten(String name, int version) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -283,7 +283,7 @@ public final class ControllerStateMachine {
    * Handles a topic znode write that exceeded ZooKeeper's size limit. The reassignments in that
    * write are dropped, and {@link #onTopicChanged} retries its other changes.
    */
-  public ControllerEventEffects onTopicZnodeTooLarge(String name) {
+  public ControllerActionBatch onTopicZnodeTooLarge(String name) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -303,12 +303,12 @@ public final class ControllerStateMachine {
    *
    * @param version the znode's new data version
    */
-  public ControllerEventEffects onStateWritten(TopicPartition topicPartition, int version) {
+  public ControllerActionBatch onStateWritten(TopicPartition topicPartition, int version) {
     return onStatesWritten(Map.of(topicPartition, version));
   }
 
   /** Handles a batch of successful state writes; see {@link #onStateWritten}. */
-  public ControllerEventEffects onStatesWritten(Map<TopicPartition, Integer> versions) {
+  public ControllerActionBatch onStatesWritten(Map<TopicPartition, Integer> versions) {
     return process(
         output ->
             versions.forEach(
@@ -324,7 +324,7 @@ public final class ControllerStateMachine {
    *
    * @param found the state now in ZooKeeper, or null if there is none
    */
-  public ControllerEventEffects onStateConflict(
+  public ControllerActionBatch onStateConflict(
       TopicPartition topicPartition,
       TopicAssignmentAndPartitionStates.@Nullable VersionedState found) {
     return process(
@@ -340,7 +340,7 @@ public final class ControllerStateMachine {
    * partition stays unchanged until another event affects it, and callers that wait for the write
    * are notified.
    */
-  public ControllerEventEffects onStateUnreadable(TopicPartition topicPartition) {
+  public ControllerActionBatch onStateUnreadable(TopicPartition topicPartition) {
     return process(
         output ->
             onPartition(
@@ -356,7 +356,7 @@ public final class ControllerStateMachine {
    * Handles a partition state that a leader wrote to ZooKeeper directly and announced with an ISR
    * change notification.
    */
-  public ControllerEventEffects onIsrChangeNotification(
+  public ControllerActionBatch onIsrChangeNotification(
       TopicPartition topicPartition, TopicAssignmentAndPartitionStates.VersionedState stored) {
     return process(
         output ->
@@ -372,9 +372,9 @@ public final class ControllerStateMachine {
    *
    * @param resultConsumer receives the result of each request. A null result means that the request
    *     must wait for a ZooKeeper write. The caller resubmits the request once {@link
-   *     ControllerEventEffects#completedWrites()} lists its partition
+   *     ControllerActionBatch#completedWrites()} lists its partition
    */
-  public ControllerEventEffects onAlterPartition(
+  public ControllerActionBatch onAlterPartition(
       Collection<IsrChangeRequest> requests,
       BiConsumer<IsrChangeRequest, @Nullable IsrChangeResult> resultConsumer) {
     return process(
@@ -389,7 +389,7 @@ public final class ControllerStateMachine {
    * @param deleted false if the deletion failed; the topic then stays partly deleted until the
    *     broker returns
    */
-  public ControllerEventEffects onReplicaDeleted(
+  public ControllerActionBatch onReplicaDeleted(
       int replica, TopicPartition topicPartition, boolean deleted) {
     return process(
         output -> {
@@ -400,7 +400,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles the completed deletion of a topic's znodes. */
-  public ControllerEventEffects onTopicDeleted(String name) {
+  public ControllerActionBatch onTopicDeleted(String name) {
     return process(
         output -> {
           context.topics.remove(name);
@@ -415,7 +415,7 @@ public final class ControllerStateMachine {
    * Handles the failure or recovery of a broker's log directory. Resends LeaderAndIsr to learn
    * which replicas are online.
    */
-  public ControllerEventEffects onLogDirEvent(int broker) {
+  public ControllerActionBatch onLogDirEvent(int broker) {
     return process(
         output -> {
           Set<Integer> brokerIds = Set.of(broker);
@@ -433,7 +433,7 @@ public final class ControllerStateMachine {
    *
    * @param failed whether each partition's replica has failed
    */
-  public ControllerEventEffects onLeaderAndIsrResponse(
+  public ControllerActionBatch onLeaderAndIsrResponse(
       int broker, Map<TopicPartition, Boolean> failed) {
     return process(
         output ->
@@ -455,7 +455,7 @@ public final class ControllerStateMachine {
    * Starts moving leadership away from a broker that is shutting down. Once its partitions have no
    * pending writes, {@link #partitionsLedBy} returns those that could not be moved.
    */
-  public ControllerEventEffects onControlledShutdown(int broker) {
+  public ControllerActionBatch onControlledShutdown(int broker) {
     return process(
         output -> {
           if (context.liveBrokers.containsKey(broker) && context.shuttingDownBrokers.add(broker)) {
@@ -468,7 +468,7 @@ public final class ControllerStateMachine {
    * Reverts {@link #onControlledShutdown} for a broker that keeps running. Resends its partition
    * states, because its replicas may have been stopped.
    */
-  public ControllerEventEffects onControlledShutdownCancelled(int broker) {
+  public ControllerActionBatch onControlledShutdownCancelled(int broker) {
     return process(
         output -> {
           if (context.shuttingDownBrokers.remove(broker)) {
@@ -506,7 +506,7 @@ public final class ControllerStateMachine {
    * Starts leader elections. {@link PartitionLeaderElectionManager#electionStatus} returns the
    * outcome once the partitions have no pending writes.
    */
-  public ControllerEventEffects onElection(
+  public ControllerActionBatch onElection(
       ElectionType type, Collection<TopicPartition> partitions) {
     return process(output -> elections.elect(type, partitions, output));
   }
@@ -516,7 +516,7 @@ public final class ControllerStateMachine {
   }
 
   /** Handles reassignments requested through the {@code /admin/reassign_partitions} znode. */
-  public ControllerEventEffects onReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
+  public ControllerActionBatch onReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
     return process(output -> reassignments.onReassignmentZnode(targets, output));
   }
 
@@ -525,7 +525,7 @@ public final class ControllerStateMachine {
    *
    * @param target the target replicas, or null to cancel the ongoing reassignment
    */
-  public ControllerEventEffects onReassignment(
+  public ControllerActionBatch onReassignment(
       TopicPartition topicPartition, @Nullable List<Integer> target) {
     return process(output -> reassignments.onRequest(topicPartition, target, output));
   }
@@ -559,7 +559,7 @@ public final class ControllerStateMachine {
   }
 
   private void addTopics(
-      Collection<TopicAssignmentAndPartitionStates> snapshots, ControllerEventEffects output) {
+      Collection<TopicAssignmentAndPartitionStates> snapshots, ControllerActionBatch output) {
     Set<Integer> dataLossSuspects = context.withPossibleDataLoss(context.liveBrokers.keySet());
     for (TopicAssignmentAndPartitionStates snapshot : snapshots) {
       ControllerTopicState topic =
@@ -596,7 +596,7 @@ public final class ControllerStateMachine {
    * assigned first, because requests to brokers carry it. A topic marked for deletion is skipped,
    * because starting it would recreate deleted replicas and make it visible to clients again.
    */
-  private void startTopic(ControllerTopicState topic, ControllerEventEffects output) {
+  private void startTopic(ControllerTopicState topic, ControllerActionBatch output) {
     if (context.topicsToDelete.contains(topic.name)) {
       return;
     }
@@ -617,28 +617,27 @@ public final class ControllerStateMachine {
    * Updates the leader and ISR of the partitions on these brokers. The partitions that these
    * brokers lead come first, because clients are waiting for them.
    */
-  private void reconcilePartitionsOn(Set<Integer> brokers, ControllerEventEffects output) {
+  private void reconcilePartitionsOn(Set<Integer> brokers, ControllerActionBatch output) {
     if (!brokers.isEmpty()) {
       reconcile(p -> p.state != null && brokers.contains(p.state.leader()), output);
       reconcile(p -> p.assignment.replicas().stream().anyMatch(brokers::contains), output);
     }
   }
 
-  private void reconcile(
-      Predicate<ControllerPartitionState> filter, ControllerEventEffects output) {
+  private void reconcile(Predicate<ControllerPartitionState> filter, ControllerActionBatch output) {
     for (ControllerTopicState topic : context.topics.values()) {
       partitionStateMachine.reconcile(
           topic, topic.partitions.values().stream().filter(filter).toList(), output);
     }
   }
 
-  private ControllerEventEffects process(Consumer<ControllerEventEffects> event) {
-    ControllerEventEffects output = new ControllerEventEffects();
+  private ControllerActionBatch process(Consumer<ControllerActionBatch> event) {
+    ControllerActionBatch output = new ControllerActionBatch();
     event.accept(output);
     return output.build(context);
   }
 
-  private ControllerEventEffects onTopic(String name, TopicEvent event) {
+  private ControllerActionBatch onTopic(String name, TopicEvent event) {
     ControllerTopicState topic = context.topics.get(name);
     return process(
         output -> {
@@ -649,7 +648,7 @@ public final class ControllerStateMachine {
   }
 
   private interface TopicEvent {
-    void apply(ControllerTopicState topic, ControllerEventEffects output);
+    void apply(ControllerTopicState topic, ControllerActionBatch output);
   }
 
   /**
@@ -659,7 +658,7 @@ public final class ControllerStateMachine {
   private void onPartition(
       TopicPartition topicPartition,
       Consumer<ControllerPartitionState> event,
-      ControllerEventEffects output) {
+      ControllerActionBatch output) {
     ControllerPartitionState partition = context.find(topicPartition);
     if (partition != null) {
       event.accept(partition);

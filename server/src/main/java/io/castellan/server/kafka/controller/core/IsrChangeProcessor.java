@@ -29,7 +29,7 @@ final class IsrChangeProcessor {
    *
    * @return null if the partition has a write in flight; resubmit the request when it completes
    */
-  @Nullable IsrChangeResult process(IsrChangeRequest request, ControllerEventEffects output) {
+  @Nullable IsrChangeResult process(IsrChangeRequest request, ControllerActionBatch output) {
     ControllerTopicState topic = context.topics.get(request.topicPartition().topic());
     ControllerPartitionState partition = context.find(request.topicPartition());
     PartitionStateZnode state = partition == null ? null : partition.state;

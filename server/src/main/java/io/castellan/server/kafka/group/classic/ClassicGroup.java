@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -75,7 +75,7 @@ public final class ClassicGroup implements Group {
    *
    * @param maxMembers {@code group.max.size}
    */
-  public void onLoaded(int maxMembers, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onLoaded(int maxMembers, long nowMs, CoordinatorResult out) {
     if (group.members.count() > maxMembers) {
       rebalance.start(nowMs, out);
     }
@@ -89,7 +89,7 @@ public final class ClassicGroup implements Group {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     joinProcessor.join(request, callback, nowMs, out);
   }
 
@@ -117,7 +117,7 @@ public final class ClassicGroup implements Group {
       ClassicSyncGroupRequest request,
       Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     syncProcessor.sync(request, callback, nowMs, out);
   }
 
@@ -143,10 +143,7 @@ public final class ClassicGroup implements Group {
    * its instance id alone.
    */
   public ErrorCode leave(
-      String memberId,
-      @Nullable String instanceId,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      String memberId, @Nullable String instanceId, long nowMs, CoordinatorResult out) {
     if (group.state == ClassicGroupState.DEAD) {
       return ErrorCode.COORDINATOR_NOT_AVAILABLE;
     }
@@ -220,7 +217,7 @@ public final class ClassicGroup implements Group {
   }
 
   /** Forces a rebalance. */
-  public void rebalance(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void rebalance(long nowMs, CoordinatorResult out) {
     rebalance.start(nowMs, out);
   }
 
@@ -249,8 +246,7 @@ public final class ClassicGroup implements Group {
    *
    * @param tombstones the tombstones for all records that the consumer group may have written
    */
-  public void resumeAfterFailedUpgrade(
-      List<CoordinatorRecord> tombstones, CoordinatorRecordsAndResponses out) {
+  public void resumeAfterFailedUpgrade(List<CoordinatorRecord> tombstones, CoordinatorResult out) {
     replace(tombstones);
     int generationAtWrite = group.generation;
     group.store(
@@ -286,7 +282,7 @@ public final class ClassicGroup implements Group {
 
   /** Expires members and pending member ids, and ends rebalance phases that have timed out. */
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTime(long nowMs, CoordinatorResult out) {
     group.pendingMemberIds.expire(nowMs);
     for (ClassicGroupMember member : group.members.copy()) {
       if (member.deadlineMs <= nowMs
@@ -315,7 +311,7 @@ public final class ClassicGroup implements Group {
   }
 
   private void removeUnsynced(
-      List<ClassicGroupMember> unsynced, long nowMs, CoordinatorRecordsAndResponses out) {
+      List<ClassicGroupMember> unsynced, long nowMs, CoordinatorResult out) {
     if (unsynced.isEmpty()) {
       // Every member has sent SyncGroup, and the leader's assignment is stored or being stored, so
       // the rebalance timeout is no longer needed.
@@ -339,7 +335,7 @@ public final class ClassicGroup implements Group {
   }
 
   @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
     for (ClassicGroupMember member : group.members.all()) {
       group.members.failPendingRequests(member, error, out);
     }

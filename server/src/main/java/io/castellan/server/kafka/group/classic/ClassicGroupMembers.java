@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -112,8 +112,7 @@ final class ClassicGroupMembers {
   }
 
   /** Fails the member's waiting JoinGroup and SyncGroup requests with the error. */
-  void failPendingRequests(
-      ClassicGroupMember member, ErrorCode error, CoordinatorRecordsAndResponses out) {
+  void failPendingRequests(ClassicGroupMember member, ErrorCode error, CoordinatorResult out) {
     if (member.awaitingJoin != null) {
       out.respond(member.awaitingJoin, ClassicJoinGroupResult.forError(error, member.id));
       setAwaitingJoin(member, null);

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.classic;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import java.util.ArrayList;
 import java.util.List;
@@ -63,7 +63,7 @@ final class ClassicGroupMetadata {
    * Fails all waiting SyncGroup requests and resets the assignments. Renews the sessions of the
    * waiting members, because they could not send heartbeats.
    */
-  void failPendingSyncs(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
+  void failPendingSyncs(ErrorCode error, long nowMs, CoordinatorResult out) {
     for (ClassicGroupMember member : members.all()) {
       member.assignment = Bytes.EMPTY;
       if (member.awaitingSync != null) {
@@ -99,8 +99,8 @@ final class ClassicGroupMetadata {
    */
   void store(
       Map<String, Bytes> assignments,
-      CoordinatorRecordsAndResponses.CommitCallback whenCommitted,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult.CommitCallback whenCommitted,
+      CoordinatorResult out) {
     List<CoordinatorRecord> records = new ArrayList<>(pendingTombstones);
     records.add(ClassicGroupRecordSerde.groupRecord(snapshot(assignments)));
     write(GroupStateWriteQueue.splitIntoBatches(records), 0, generation, whenCommitted, out);
@@ -110,8 +110,8 @@ final class ClassicGroupMetadata {
       List<List<CoordinatorRecord>> batches,
       int batchIndex,
       int storedGeneration,
-      CoordinatorRecordsAndResponses.CommitCallback whenCommitted,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult.CommitCallback whenCommitted,
+      CoordinatorResult out) {
     out.append(
         batches.get(batchIndex),
         (error, nowMs, next) -> {

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import java.util.Map;
@@ -38,7 +38,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ErrorCode rejection =
         group.state == ClassicGroupState.DEAD
             ? ErrorCode.COORDINATOR_NOT_AVAILABLE
@@ -67,8 +67,7 @@ final class ClassicJoinGroupProcessor {
    * Removes a member that was rejected because the group is full, so that the rebalance stops
    * waiting for it.
    */
-  private void removeRejectedMember(
-      String memberId, long nowMs, CoordinatorRecordsAndResponses out) {
+  private void removeRejectedMember(String memberId, long nowMs, CoordinatorResult out) {
     ClassicGroupMember member = group.members.get(memberId);
     if (member != null) {
       group.members.remove(member);
@@ -80,7 +79,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     String newId = request.newMemberId(memberIdSuffixes.get());
     if (newId == null) {
       out.respond(callback, ClassicJoinGroupResult.forError(ErrorCode.INVALID_REQUEST, ""));
@@ -106,7 +105,7 @@ final class ClassicJoinGroupProcessor {
       String memberId,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (group.members.isEmpty()) {
       group.protocolType = request.protocolType();
     }
@@ -125,7 +124,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ErrorCode validationError = group.validateMember(request.memberId(), request.instanceId());
     ClassicGroupMember member = group.members.get(request.memberId());
     if (validationError != ErrorCode.NONE || member == null) {
@@ -164,7 +163,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (member.awaitingJoin != null) {
       out.respond(
           member.awaitingJoin,
@@ -188,7 +187,7 @@ final class ClassicJoinGroupProcessor {
       ClassicJoinGroupRequest request,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     newMember.assignment = oldMember.assignment;
     newMember.isNew = false;
     newMember.renewSession(nowMs);
@@ -235,7 +234,7 @@ final class ClassicJoinGroupProcessor {
       ClassicGroupMember oldMember,
       ClassicGroupMember newMember,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     swap(newMember, oldMember);
     if (!group.members.supportAnyOf(oldMember.protocols)) {
       rebalance.removeMember(oldMember, nowMs, out);

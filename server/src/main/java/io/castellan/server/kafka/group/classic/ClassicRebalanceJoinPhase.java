@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -29,7 +29,7 @@ final class ClassicRebalanceJoinPhase {
   /**
    * Starts a rebalance. If one is already in its join phase, only checks whether it can complete.
    */
-  void start(long nowMs, CoordinatorRecordsAndResponses out) {
+  void start(long nowMs, CoordinatorResult out) {
     if (group.state == ClassicGroupState.PREPARING_REBALANCE) {
       maybeCompleteJoin(nowMs, out);
       return;
@@ -48,7 +48,7 @@ final class ClassicRebalanceJoinPhase {
   }
 
   /** Removes a member, fails its waiting requests and rebalances the group. */
-  void removeMember(ClassicGroupMember member, long nowMs, CoordinatorRecordsAndResponses out) {
+  void removeMember(ClassicGroupMember member, long nowMs, CoordinatorResult out) {
     group.members.failPendingRequests(member, ErrorCode.UNKNOWN_MEMBER_ID, out);
     group.members.remove(member);
     if (member.id.equals(group.leaderId)) {
@@ -63,7 +63,7 @@ final class ClassicRebalanceJoinPhase {
   }
 
   /** Completes the join phase if all members have joined. */
-  void maybeCompleteJoin(long nowMs, CoordinatorRecordsAndResponses out) {
+  void maybeCompleteJoin(long nowMs, CoordinatorResult out) {
     if (!group.rebalanceTimer.isInInitialDelay()
         && group.pendingMemberIds.isEmpty()
         && group.members.allJoined()) {
@@ -75,7 +75,7 @@ final class ClassicRebalanceJoinPhase {
    * Completes the join phase and sends the JoinGroup responses. Removes dynamic members that did
    * not rejoin.
    */
-  void completeJoin(long nowMs, CoordinatorRecordsAndResponses out) {
+  void completeJoin(long nowMs, CoordinatorResult out) {
     for (ClassicGroupMember member : group.members.copy()) {
       if (member.awaitingJoin == null && !member.isStatic()) {
         group.members.remove(member);

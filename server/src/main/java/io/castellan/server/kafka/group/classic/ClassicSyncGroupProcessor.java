@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -25,7 +25,7 @@ final class ClassicSyncGroupProcessor {
       ClassicSyncGroupRequest request,
       Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ErrorCode rejection = validateSync(request);
     ClassicGroupMember member = group.members.get(request.memberId());
     if (rejection != ErrorCode.NONE || member == null) {
@@ -64,7 +64,7 @@ final class ClassicSyncGroupProcessor {
       ClassicSyncGroupRequest request,
       Consumer<ClassicSyncGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (member.awaitingSync != null) {
       out.respond(
           member.awaitingSync, ClassicSyncGroupResult.forError(ErrorCode.REBALANCE_IN_PROGRESS));
@@ -88,10 +88,7 @@ final class ClassicSyncGroupProcessor {
   }
 
   private void onAssignmentStored(
-      ErrorCode error,
-      Map<String, Bytes> assignments,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      ErrorCode error, Map<String, Bytes> assignments, long nowMs, CoordinatorResult out) {
     if (error != ErrorCode.NONE) {
       group.failPendingSyncs(GroupAppendErrorMapper.forClassicGroup(error), nowMs, out);
       rebalance.start(nowMs, out);

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.common;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -67,14 +67,12 @@ public interface Group {
    *     deletion
    */
   default void prepareDeletion(
-      CoordinatorRecordsAndResponses.CommitCallback callback,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult.CommitCallback callback, long nowMs, CoordinatorResult out) {
     callback.onCommitted(ErrorCode.NONE, nowMs, out);
   }
 
   /** Called when topics are deleted. The shard deletes their committed offsets separately. */
-  default void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {}
+  default void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorResult out) {}
 
   /** Returns the tombstones that delete the group from the log; empty if it was never written. */
   List<CoordinatorRecord> tombstones();
@@ -86,11 +84,11 @@ public interface Group {
   long wakeAtMs();
 
   /** Handles the group's timeouts that have expired. */
-  void onTime(long nowMs, CoordinatorRecordsAndResponses out);
+  void onTime(long nowMs, CoordinatorResult out);
 
   /**
    * Fails all waiting requests with the error, because the group was deleted or has moved to
    * another coordinator.
    */
-  void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out);
+  void close(ErrorCode error, long nowMs, CoordinatorResult out);
 }

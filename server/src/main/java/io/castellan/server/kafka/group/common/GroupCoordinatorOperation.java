@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.common;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 
 /**
  * An operation on a group, caused by a request or a timer. Several operations may share one log
@@ -19,11 +19,11 @@ public interface GroupCoordinatorOperation {
    * @param responses collects responses, which are sent once the log write that includes this
    *     operation is committed
    */
-  default void respond(long nowMs, CoordinatorRecordsAndResponses responses) {}
+  default void respond(long nowMs, CoordinatorResult responses) {}
 
   /**
    * Fails the operation because the write failed or the group is closed. Its changes have been
    * undone.
    */
-  void reject(ErrorCode error, CoordinatorRecordsAndResponses out);
+  void reject(ErrorCode error, CoordinatorResult out);
 }

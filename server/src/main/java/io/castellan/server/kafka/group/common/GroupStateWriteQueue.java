@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.common;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * Runs a group's operations and writes their changes to the log, one write at a time. Owned by its
  * group.
  *
- * <p>A {@link GroupCoordinatorOperation} changes the group's {@link GroupCoordinatorRecordMap}s
+ * <p>A {@link GroupCoordinatorOperation} changes the group's {@link PersistentGroupMap}s
  * immediately, so the next operation sees the changes. No response is sent until the changes are
  * committed. Operations that arrive during a write wait and share the next write, so writes grow
  * with load.
@@ -78,7 +78,7 @@ public final class GroupStateWriteQueue {
    */
   public interface WriteCallback {
     /** Called after a log write completes. The group's next write may already be in flight. */
-    void run(long nowMs, CoordinatorRecordsAndResponses out);
+    void run(long nowMs, CoordinatorResult out);
   }
 
   /**
@@ -93,8 +93,7 @@ public final class GroupStateWriteQueue {
   }
 
   /** Runs an operation now, or after the in-flight write completes. */
-  public void submit(
-      GroupCoordinatorOperation operation, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorResult out) {
     if (closeError != null) {
       operation.reject(closeError, out);
       return;
@@ -159,12 +158,12 @@ public final class GroupStateWriteQueue {
     changes.add(new Change(record, undo));
   }
 
-  private void processBatch(long nowMs, CoordinatorRecordsAndResponses out) {
+  private void processBatch(long nowMs, CoordinatorResult out) {
     List<GroupCoordinatorOperation> operations = new ArrayList<>(waiting);
     waiting.clear();
     operations.forEach(operation -> operation.apply(nowMs));
     assignmentUpdater.run(nowMs);
-    CoordinatorRecordsAndResponses responses = new CoordinatorRecordsAndResponses();
+    CoordinatorResult responses = new CoordinatorResult();
     operations.forEach(operation -> operation.respond(nowMs, responses));
     if (changes.isEmpty() && !logMayDiverge) {
       out.addResponses(responses);
@@ -183,8 +182,8 @@ public final class GroupStateWriteQueue {
       int batchIndex,
       List<Change> batchChanges,
       List<GroupCoordinatorOperation> operations,
-      CoordinatorRecordsAndResponses responses,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult responses,
+      CoordinatorResult out) {
     out.append(
         batches.get(batchIndex),
         (error, nowMs, next) -> {
@@ -256,7 +255,7 @@ public final class GroupStateWriteQueue {
       List<CoordinatorRecord> records,
       WriteCallback whenWritten,
       List<CoordinatorRecord> repairRecords,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     writing = true;
     writeFinal(splitIntoBatches(records), 0, whenWritten, repairRecords, out);
   }
@@ -266,7 +265,7 @@ public final class GroupStateWriteQueue {
       int batchIndex,
       WriteCallback whenWritten,
       List<CoordinatorRecord> repairRecords,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     out.append(
         batches.get(batchIndex),
         (error, nowMs, next) -> {
@@ -291,7 +290,7 @@ public final class GroupStateWriteQueue {
    * Rejects all waiting and future operations. Operations whose log write is already in flight
    * complete when that write does.
    */
-  public void close(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void close(ErrorCode error, CoordinatorResult out) {
     closeError = error;
     waiting.forEach(operation -> operation.reject(error, out));
     waiting.clear();

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.common;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.List;
 import java.util.function.ObjLongConsumer;
 
@@ -44,7 +44,7 @@ public final class MemberExpiryOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     onRollback.run();
   }
 }

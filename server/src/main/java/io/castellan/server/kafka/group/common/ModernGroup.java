@@ -1,16 +1,16 @@
 package io.castellan.server.kafka.group.common;
 
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A group with server-side assignment: a consumer (KIP-848), share or streams group. Its whole
- * state is in {@link GroupCoordinatorRecordMap}s whose rows are log records, so loading and live
- * updates use the same code. A new group type implements this interface and provides a {@link
- * Factory} to the shard.
+ * state is in {@link PersistentGroupMap}s whose rows are log records, so loading and live updates
+ * use the same code. A new group type implements this interface and provides a {@link Factory} to
+ * the shard.
  */
 public interface ModernGroup extends Group {
 
@@ -57,7 +57,7 @@ public interface ModernGroup extends Group {
    *
    * @return whether the upgrade started, in which case the other group is closed
    */
-  default boolean upgradeFrom(Group previous, long nowMs, CoordinatorRecordsAndResponses out) {
+  default boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
     return false;
   }
 
@@ -65,5 +65,5 @@ public interface ModernGroup extends Group {
   boolean hasRecords();
 
   /** Called once the log is loaded. Starts a full session timeout for every member. */
-  void onLoaded(long nowMs, CoordinatorRecordsAndResponses out);
+  void onLoaded(long nowMs, CoordinatorResult out);
 }

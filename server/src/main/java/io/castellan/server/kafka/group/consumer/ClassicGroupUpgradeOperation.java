@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
@@ -27,14 +27,14 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
   private final int epoch;
   private final Map<String, ConsumerGroupMember> members;
   private final ClassicGroupPartitionOwners owners;
-  private final Consumer<CoordinatorRecordsAndResponses> onFailure;
+  private final Consumer<CoordinatorResult> onFailure;
 
   private ClassicGroupUpgradeOperation(
       ConsumerGroupPersistentState tables,
       int epoch,
       Map<String, ConsumerGroupMember> members,
       ClassicGroupPartitionOwners owners,
-      Consumer<CoordinatorRecordsAndResponses> onFailure) {
+      Consumer<CoordinatorResult> onFailure) {
     this.tables = tables;
     this.epoch = epoch;
     this.members = members;
@@ -54,7 +54,7 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
       PersistedClassicGroup group,
       ConsumerGroupPersistentState tables,
       ClusterImage image,
-      Consumer<CoordinatorRecordsAndResponses> onFailure) {
+      Consumer<CoordinatorResult> onFailure) {
     Map<String, ConsumerGroupMember> members = new HashMap<>();
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
     String protocolName = group.protocolName();
@@ -121,13 +121,17 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
           tables.currentAssignments.put(
               memberId,
               new ConsumerMemberAssignment(
-                  epoch, epoch, ConsumerMemberState.STABLE, assignmentEpochs, Map.of()));
+                  epoch,
+                  epoch,
+                  ConsumerMemberReconciliationState.STABLE,
+                  assignmentEpochs,
+                  Map.of()));
         });
     tables.targetEpoch.put(new TargetAssignmentEpoch(epoch, nowMs));
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     onFailure.accept(out);
   }
 }

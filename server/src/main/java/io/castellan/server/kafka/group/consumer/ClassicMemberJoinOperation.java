@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
@@ -90,7 +90,7 @@ final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     ConsumerGroupMember member = tables.members.get(memberId);
     if (rejection != ErrorCode.NONE || member == null) {
       responses.respond(
@@ -124,7 +124,7 @@ final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.onRollback();
     out.respond(callback, ClassicJoinGroupResult.forError(error, request.memberId()));
   }

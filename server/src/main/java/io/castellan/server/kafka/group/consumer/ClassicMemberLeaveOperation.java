@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -42,12 +42,12 @@ final class ClassicMemberLeaveOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     responses.respond(callback, outcome);
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.onRollback();
     out.respond(callback, error);
   }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
@@ -40,7 +40,7 @@ public final class ClassicToConsumerProtocolAdapter {
       @Nullable String newId,
       Consumer<ClassicJoinGroupResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     boolean isNew = request.memberId().isEmpty();
     String memberId = isNew ? newId : request.memberId();
     if (memberId == null) {
@@ -105,7 +105,8 @@ public final class ClassicToConsumerProtocolAdapter {
       return ClassicSyncGroupResult.forError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
     ConsumerMemberAssignment current = tables.current(request.memberId());
-    if (isBehind(current) && current.state() != ConsumerMemberState.UNREVOKED_PARTITIONS) {
+    if (isBehind(current)
+        && current.state() != ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS) {
       scheduleJoinTimeout(request.memberId(), nowMs);
       return ClassicSyncGroupResult.forError(ErrorCode.REBALANCE_IN_PROGRESS);
     }
@@ -133,8 +134,8 @@ public final class ClassicToConsumerProtocolAdapter {
     group.timeouts.renewSession(memberId, nowMs + classic.sessionTimeoutMs());
     ConsumerMemberAssignment current = tables.current(memberId);
     if (isBehind(current)
-        || current.state() == ConsumerMemberState.UNREVOKED_PARTITIONS
-        || (current.state() == ConsumerMemberState.UNRELEASED_PARTITIONS
+        || current.state() == ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS
+        || (current.state() == ConsumerMemberReconciliationState.UNRELEASED_PARTITIONS
             && hasReleasedTargetPartitions(memberId, current))) {
       scheduleJoinTimeout(memberId, nowMs);
       return ErrorCode.REBALANCE_IN_PROGRESS;
@@ -148,7 +149,7 @@ public final class ClassicToConsumerProtocolAdapter {
       @Nullable String instanceId,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     group.submit(
         new ClassicMemberLeaveOperation(group, memberId, instanceId, callback), nowMs, out);
   }

@@ -62,7 +62,7 @@ record ConsumerAssignmentReconciler(
       return transition(
           current,
           epochWhileRevoking,
-          ConsumerMemberState.UNREVOKED_PARTITIONS,
+          ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS,
           assigned,
           toRevoke);
     }
@@ -79,7 +79,9 @@ record ConsumerAssignmentReconciler(
     return transition(
         current,
         targetEpoch,
-        complete ? ConsumerMemberState.STABLE : ConsumerMemberState.UNRELEASED_PARTITIONS,
+        complete
+            ? ConsumerMemberReconciliationState.STABLE
+            : ConsumerMemberReconciliationState.UNRELEASED_PARTITIONS,
         assigned,
         Map.of());
   }
@@ -87,7 +89,7 @@ record ConsumerAssignmentReconciler(
   private static ConsumerMemberAssignment transition(
       ConsumerMemberAssignment current,
       int epoch,
-      ConsumerMemberState state,
+      ConsumerMemberReconciliationState state,
       Map<TopicIdPartition, Integer> assigned,
       Map<TopicIdPartition, Integer> revoking) {
     boolean unchanged =

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -64,7 +64,7 @@ public final class ConsumerGroup implements ModernGroup {
     this.offsetValidator = new ConsumerOffsetEpochValidator(tables, context.cluster());
   }
 
-  private void onWritten(long nowMs, CoordinatorRecordsAndResponses out) {
+  private void onWritten(long nowMs, CoordinatorResult out) {
     timeouts.onWritten(nowMs);
     if (writeQueue.isIdle()) {
       migration.maybeDowngrade(out);
@@ -81,7 +81,7 @@ public final class ConsumerGroup implements ModernGroup {
       ConsumerHeartbeatRequest request,
       Consumer<ConsumerHeartbeatResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (request.epoch() < 0) {
       writeQueue.submit(new ConsumerGroupLeaveOperation(this, request, callback), nowMs, out);
       return;
@@ -95,7 +95,7 @@ public final class ConsumerGroup implements ModernGroup {
 
   /** Applies the result of {@link TopicRegexResolver#resolve}. */
   public void onRegexesResolved(
-      Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorRecordsAndResponses out) {
+      Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorResult out) {
     writeQueue.submit(regexes.resultOperation(topicsByRegex), nowMs, out);
   }
 
@@ -108,11 +108,11 @@ public final class ConsumerGroup implements ModernGroup {
       Consumer<DescribedConsumerGroup> callback,
       Consumer<ErrorCode> onError,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     writeQueue.submit(
         new GroupCoordinatorOperation() {
           @Override
-          public void respond(long laterMs, CoordinatorRecordsAndResponses responses) {
+          public void respond(long laterMs, CoordinatorResult responses) {
             String assignor = tables.index.preferredAssignor();
             responses.respond(
                 callback,
@@ -123,7 +123,7 @@ public final class ConsumerGroup implements ModernGroup {
           }
 
           @Override
-          public void reject(ErrorCode error, CoordinatorRecordsAndResponses rejections) {
+          public void reject(ErrorCode error, CoordinatorResult rejections) {
             rejections.respond(onError, error);
           }
         },
@@ -138,7 +138,7 @@ public final class ConsumerGroup implements ModernGroup {
 
   // ---- methods that the group's heartbeat, join and leave operations call ----
 
-  void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorRecordsAndResponses out) {
+  void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorResult out) {
     writeQueue.submit(operation, nowMs, out);
   }
 
@@ -233,7 +233,7 @@ public final class ConsumerGroup implements ModernGroup {
     int epoch = tables.targetEpoch.get().epoch();
     for (String memberId : tables.members.rows().keySet()) {
       ConsumerMemberAssignment current = tables.current(memberId);
-      if (current.state() != ConsumerMemberState.STABLE || current.epoch() != epoch) {
+      if (current.state() != ConsumerMemberReconciliationState.STABLE || current.epoch() != epoch) {
         return "Reconciling";
       }
     }
@@ -296,7 +296,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorRecordsAndResponses out) {
+  public boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
     return migration.upgradeFrom(previous, nowMs, out);
   }
 
@@ -306,7 +306,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public void onLoaded(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onLoaded(long nowMs, CoordinatorResult out) {
     startSessions(nowMs);
   }
 
@@ -348,7 +348,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTime(long nowMs, CoordinatorResult out) {
     List<String> expired = timeouts.pollExpired(nowMs);
     // Cancel the rebalance timeouts of the expired members. If a late heartbeat keeps one of them
     // in the group, it then gets a full rebalance timeout again.
@@ -363,7 +363,7 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
     writeQueue.close(error, out);
   }
 }

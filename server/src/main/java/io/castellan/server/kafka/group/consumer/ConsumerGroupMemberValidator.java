@@ -120,7 +120,8 @@ record ConsumerGroupMemberValidator(
       int epoch,
       @Nullable Set<TopicIdPartition> owned) {
     boolean mustRejoin =
-        current.state() == ConsumerMemberState.UNKNOWN && (owned == null || !owned.isEmpty());
+        current.state() == ConsumerMemberReconciliationState.UNKNOWN
+            && (owned == null || !owned.isEmpty());
     boolean missedResponse =
         epoch == current.previousEpoch()
             && epoch < current.epoch()

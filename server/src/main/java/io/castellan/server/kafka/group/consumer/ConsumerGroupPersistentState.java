@@ -9,10 +9,10 @@ import io.castellan.kafka.protocol.message.ConsumerGroupRegularExpressionRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMemberRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadataRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
+import io.castellan.server.kafka.group.common.PersistentGroupField;
+import io.castellan.server.kafka.group.common.PersistentGroupMap;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
@@ -30,44 +30,44 @@ final class ConsumerGroupPersistentState {
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(1, 0);
 
   final ConsumerGroupMemberIndex index = new ConsumerGroupMemberIndex();
-  final LogBackedGroupStateValue<GroupEpoch> epoch;
+  final PersistentGroupField<GroupEpoch> epoch;
 
   /** Whether the log has a partition metadata record written by a broker before 4.1. */
-  final LogBackedGroupStateValue<Boolean> legacyPartitionMetadata;
+  final PersistentGroupField<Boolean> legacyPartitionMetadata;
 
-  final GroupCoordinatorRecordMap<String, ConsumerGroupMember> members;
-  final LogBackedGroupStateValue<TargetAssignmentEpoch> targetEpoch;
-  final GroupCoordinatorRecordMap<String, Set<TopicIdPartition>> targetAssignments;
-  final GroupCoordinatorRecordMap<String, ConsumerMemberAssignment> currentAssignments;
-  final GroupCoordinatorRecordMap<String, ResolvedRegularExpression> regexes;
+  final PersistentGroupMap<String, ConsumerGroupMember> members;
+  final PersistentGroupField<TargetAssignmentEpoch> targetEpoch;
+  final PersistentGroupMap<String, Set<TopicIdPartition>> targetAssignments;
+  final PersistentGroupMap<String, ConsumerMemberAssignment> currentAssignments;
+  final PersistentGroupMap<String, ResolvedRegularExpression> regexes;
 
   ConsumerGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     epoch =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue, INITIAL_GROUP_EPOCH, row -> ConsumerGroupRecordSerde.epoch(groupId, row));
     legacyPartitionMetadata =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue, false, row -> ConsumerGroupRecordSerde.partitionMetadataTombstone(groupId));
     members =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue,
             (memberId, row) -> ConsumerGroupRecordSerde.member(groupId, memberId, row),
             index::onMemberChanged);
     targetEpoch =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue,
             INITIAL_TARGET_EPOCH,
             row -> ConsumerGroupRecordSerde.targetEpoch(groupId, row));
     targetAssignments =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue, (memberId, row) -> ConsumerGroupRecordSerde.target(groupId, memberId, row));
     currentAssignments =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue,
             (memberId, row) -> ConsumerGroupRecordSerde.current(groupId, memberId, row),
             index::onAssignmentChanged);
     regexes =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue, (regex, row) -> ConsumerGroupRecordSerde.regex(groupId, regex, row));
   }
 

@@ -172,7 +172,7 @@ final class ConsumerGroupRecordSerde {
     return new ConsumerMemberAssignment(
         row.memberEpoch(),
         row.previousMemberEpoch(),
-        ConsumerMemberState.of(row.state()),
+        ConsumerMemberReconciliationState.of(row.state()),
         partitions(row.assignedPartitions(), row.memberEpoch()),
         partitions(row.partitionsPendingRevocation(), row.memberEpoch()));
   }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
@@ -98,7 +98,7 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     ConsumerGroupMember member = tables.members.get(request.memberId());
     // A later operation in the same write batch may have removed the member. In that case, respond
     // with an error, because reconciling the member's assignment would add the member back to the
@@ -141,7 +141,7 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
    */
   private int intervalMs(ConsumerMemberAssignment after, MemberHeartbeatConfig heartbeatConfig) {
     boolean isWaiting =
-        after.state() == ConsumerMemberState.UNRELEASED_PARTITIONS
+        after.state() == ConsumerMemberReconciliationState.UNRELEASED_PARTITIONS
             || group.targetAssigner.isStale()
             || group.regexes.isResolving();
     return isWaiting
@@ -152,7 +152,7 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.onRollback();
     out.respond(callback, ConsumerHeartbeatResult.forError(error, null));
   }

@@ -17,7 +17,7 @@ import java.util.Set;
 record ConsumerMemberAssignment(
     int epoch,
     int previousEpoch,
-    ConsumerMemberState state,
+    ConsumerMemberReconciliationState state,
     Map<TopicIdPartition, Integer> assigned,
     Map<TopicIdPartition, Integer> pendingRevocation)
     implements MemberTimeouts.Assignment {
@@ -26,7 +26,8 @@ record ConsumerMemberAssignment(
 
   /** The assignment of a new member. */
   static final ConsumerMemberAssignment NONE =
-      new ConsumerMemberAssignment(0, 0, ConsumerMemberState.STABLE, Map.of(), Map.of());
+      new ConsumerMemberAssignment(
+          0, 0, ConsumerMemberReconciliationState.STABLE, Map.of(), Map.of());
 
   /**
    * Returns whether the partition is assigned or pending revocation, and so unavailable to other
@@ -53,7 +54,7 @@ record ConsumerMemberAssignment(
     return new ConsumerMemberAssignment(
         newEpoch,
         newEpoch == LEAVE_STATIC_MEMBER_EPOCH ? epoch : newEpoch,
-        ConsumerMemberState.STABLE,
+        ConsumerMemberReconciliationState.STABLE,
         assigned,
         Map.of());
   }
@@ -67,6 +68,6 @@ record ConsumerMemberAssignment(
 
   @Override
   public boolean awaitsRevocation() {
-    return state == ConsumerMemberState.UNREVOKED_PARTITIONS;
+    return state == ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS;
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.consumer;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
@@ -40,7 +40,7 @@ final class GroupProtocolMigration {
   }
 
   /** Starts an online upgrade; see {@link ModernGroup#upgradeFrom}. */
-  boolean upgradeFrom(Group previous, long nowMs, CoordinatorRecordsAndResponses out) {
+  boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
     if (!(previous instanceof ClassicGroup classic)
         || !context.options().migration().allowsUpgrade()
         || !classic.protocolType().equals(group.protocolType())) {
@@ -70,8 +70,7 @@ final class GroupProtocolMigration {
    * Waiting requests get an error, so that clients retry. The consumer group's records may have
    * reached the log despite the failure, so tombstones are written for them.
    */
-  private void revertUpgrade(
-      PersistedClassicGroup stored, long nowMs, CoordinatorRecordsAndResponses out) {
+  private void revertUpgrade(PersistedClassicGroup stored, long nowMs, CoordinatorResult out) {
     if (writeQueue.isClosed()) {
       // Do not restore the classic group, because the group has moved to another coordinator.
       return;
@@ -83,7 +82,7 @@ final class GroupProtocolMigration {
   }
 
   /** Downgrades the group to the classic protocol if only classic members remain. */
-  void maybeDowngrade(CoordinatorRecordsAndResponses out) {
+  void maybeDowngrade(CoordinatorResult out) {
     int count = tables.members.rows().size();
     if (count == 0
         || tables.index.classicCount() < count

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Collection;
@@ -209,7 +209,7 @@ final class RegexSubscriptionRefresher {
       }
 
       @Override
-      public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+      public void reject(ErrorCode error, CoordinatorResult out) {
         unresolved.addAll(topicsByRegex.keySet());
         targetAssigner.onRollback();
       }

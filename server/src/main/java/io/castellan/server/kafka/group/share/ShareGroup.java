@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
@@ -28,7 +28,7 @@ public final class ShareGroup implements ModernGroup {
   final ShareGroupContext context;
   final MemberTimeouts timeouts;
 
-  final ShareStateInitAndDeleteSender stateSync;
+  final ShareStateRequestSender stateSync;
 
   private final String id;
   private final GroupStateWriteQueue writeQueue;
@@ -37,7 +37,7 @@ public final class ShareGroup implements ModernGroup {
   public ShareGroup(String id, ShareGroupContext context, ShardHandle shardHandle) {
     this.id = id;
     this.context = context;
-    this.stateSync = new ShareStateInitAndDeleteSender(this, context.stateClient());
+    this.stateSync = new ShareStateRequestSender(this, context.stateClient());
     this.writeQueue =
         new GroupStateWriteQueue(
             this::updateTargetAssignment,
@@ -50,7 +50,7 @@ public final class ShareGroup implements ModernGroup {
     this.targetAssigner = new ShareTargetAssignmentUpdater(tables, context.cluster());
   }
 
-  private void checkPendingDeletions(long nowMs, CoordinatorRecordsAndResponses out) {
+  private void checkPendingDeletions(long nowMs, CoordinatorResult out) {
     if (writeQueue.isIdle()) {
       stateSync.checkPendingDeletions(nowMs, out);
     }
@@ -65,7 +65,7 @@ public final class ShareGroup implements ModernGroup {
       ShareHeartbeatRequest request,
       Consumer<ShareHeartbeatResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (request.epoch() < 0) {
       writeQueue.submit(
           new ShareGroupLeaveOperation(this, List.of(request.memberId()), callback), nowMs, out);
@@ -113,7 +113,7 @@ public final class ShareGroup implements ModernGroup {
    * ShareGroupStateClient}.
    */
   public void onStateInitialized(
-      Set<TopicIdPartition> partitions, long nowMs, CoordinatorRecordsAndResponses out) {
+      Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
     if (stateSync.onStateInitialized(partitions)) {
       updateStateMetadata(
           stateMetadata -> stateMetadata.markInitialized(partitions),
@@ -128,8 +128,7 @@ public final class ShareGroup implements ModernGroup {
    * Called when the share coordinators have deleted the state of partitions; see {@link
    * ShareGroupStateClient}.
    */
-  public void onStateDeleted(
-      Set<TopicIdPartition> partitions, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onStateDeleted(Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
     if (stateSync.onStateDeleted(partitions)) {
       updateStateMetadata(
           stateMetadata -> stateMetadata.markDeleted(partitions), false, error -> {}, nowMs, out);
@@ -139,7 +138,7 @@ public final class ShareGroup implements ModernGroup {
 
   /** Starts deleting the share partition state of the deleted topics. */
   @Override
-  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorResult out) {
     ShareStatePartitionMetadata metadata = tables.stateMetadata.get();
     if (!metadata.withDeleting(topics::contains).equals(metadata)) {
       updateStateMetadata(
@@ -157,9 +156,7 @@ public final class ShareGroup implements ModernGroup {
    */
   @Override
   public void prepareDeletion(
-      CoordinatorRecordsAndResponses.CommitCallback callback,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult.CommitCallback callback, long nowMs, CoordinatorResult out) {
     stateSync.awaitDeletion(callback);
     if (!tables.stateMetadata.get().isEmpty()) {
       updateStateMetadata(
@@ -181,7 +178,7 @@ public final class ShareGroup implements ModernGroup {
       boolean requireEmpty,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     writeQueue.submit(
         new UpdateInitializedSharePartitionsOperation(
             this,
@@ -215,7 +212,7 @@ public final class ShareGroup implements ModernGroup {
    * @param callback receives {@code NONE} and the epoch, or {@code NON_EMPTY_GROUP}
    */
   public void bumpStateEpoch(
-      BiConsumer<ErrorCode, Integer> callback, long nowMs, CoordinatorRecordsAndResponses out) {
+      BiConsumer<ErrorCode, Integer> callback, long nowMs, CoordinatorResult out) {
     updateStateMetadata(
         stateMetadata -> stateMetadata,
         true,
@@ -236,7 +233,7 @@ public final class ShareGroup implements ModernGroup {
       Set<Integer> partitions,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     updateStateMetadata(
         stateMetadata ->
             stateMetadata.with(
@@ -254,10 +251,7 @@ public final class ShareGroup implements ModernGroup {
    * @param callback receives {@code NONE} once the change is committed, or {@code NON_EMPTY_GROUP}
    */
   public void removeTopicMetadata(
-      Set<Uuid> topics,
-      Consumer<ErrorCode> callback,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      Set<Uuid> topics, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
     updateStateMetadata(
         stateMetadata -> {
           ShareStatePartitionMetadata remaining = stateMetadata;
@@ -355,7 +349,7 @@ public final class ShareGroup implements ModernGroup {
   }
 
   @Override
-  public void onLoaded(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onLoaded(long nowMs, CoordinatorResult out) {
     tables
         .members
         .rows()
@@ -387,7 +381,7 @@ public final class ShareGroup implements ModernGroup {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTime(long nowMs, CoordinatorResult out) {
     List<String> expired = timeouts.pollExpired(nowMs);
     if (!expired.isEmpty() || nextStateSyncMs() <= nowMs) {
       writeQueue.submit(new ShareGroupLeaveOperation(this, expired, null), nowMs, out);
@@ -395,7 +389,7 @@ public final class ShareGroup implements ModernGroup {
   }
 
   @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
     writeQueue.close(error, out);
     stateSync.completeDeletions(error, nowMs, out);
   }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
@@ -82,7 +82,7 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     if (rejection != null) {
       responses.respond(callback, rejection);
       return;
@@ -119,7 +119,7 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.targetAssigner.onRollback();
     out.respond(callback, ShareHeartbeatResult.forError(error, null));
   }

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.List;
 import java.util.function.Consumer;
@@ -42,7 +42,7 @@ final class ShareGroupLeaveOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     if (callback != null) {
       responses.respond(
           callback,
@@ -54,7 +54,7 @@ final class ShareGroupLeaveOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.targetAssigner.onRollback();
     if (callback != null) {
       out.respond(callback, ShareHeartbeatResult.forError(error, null));

@@ -4,10 +4,10 @@ import static io.castellan.server.kafka.group.common.GroupRecordSerde.readRow;
 
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
+import io.castellan.server.kafka.group.common.PersistentGroupField;
+import io.castellan.server.kafka.group.common.PersistentGroupMap;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.netty.buffer.ByteBuf;
@@ -24,33 +24,33 @@ final class ShareGroupPersistentState {
 
   static final TargetAssignmentEpoch INITIAL_TARGET_EPOCH = new TargetAssignmentEpoch(0, 0);
 
-  final LogBackedGroupStateValue<GroupEpoch> epoch;
-  final GroupCoordinatorRecordMap<String, ShareGroupMember> members;
-  final LogBackedGroupStateValue<TargetAssignmentEpoch> targetEpoch;
-  final GroupCoordinatorRecordMap<String, Set<TopicIdPartition>> targetAssignments;
-  final GroupCoordinatorRecordMap<String, ShareMemberAssignment> currentAssignments;
-  final LogBackedGroupStateValue<ShareStatePartitionMetadata> stateMetadata;
+  final PersistentGroupField<GroupEpoch> epoch;
+  final PersistentGroupMap<String, ShareGroupMember> members;
+  final PersistentGroupField<TargetAssignmentEpoch> targetEpoch;
+  final PersistentGroupMap<String, Set<TopicIdPartition>> targetAssignments;
+  final PersistentGroupMap<String, ShareMemberAssignment> currentAssignments;
+  final PersistentGroupField<ShareStatePartitionMetadata> stateMetadata;
 
   ShareGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     epoch =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue, INITIAL_GROUP_EPOCH, row -> ShareGroupRecordSerde.epoch(groupId, row));
     members =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.member(groupId, memberId, row));
     targetEpoch =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue,
             INITIAL_TARGET_EPOCH,
             row -> ShareGroupRecordSerde.targetEpoch(groupId, row));
     targetAssignments =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.target(groupId, memberId, row));
     currentAssignments =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue, (memberId, row) -> ShareGroupRecordSerde.current(groupId, memberId, row));
     stateMetadata =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue,
             ShareStatePartitionMetadata.NONE,
             row -> ShareGroupRecordSerde.statePartitionMetadata(groupId, row));

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -37,13 +37,13 @@ final class UpdateInitializedSharePartitionsOperation implements GroupCoordinato
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     responses.respond(callback, outcome);
     group.stateSync.sendPendingRequests(nowMs, responses);
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.targetAssigner.onRollback();
     out.respond(callback, error);
   }

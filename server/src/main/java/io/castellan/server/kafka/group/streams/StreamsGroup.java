@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.MemberExpiryOperation;
@@ -66,7 +66,7 @@ public final class StreamsGroup implements ModernGroup {
       StreamsHeartbeatRequest request,
       Consumer<StreamsHeartbeatResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     writeQueue.submit(
         request.body().memberEpoch() < 0
             ? new StreamsGroupLeaveOperation(manager, request, callback)
@@ -181,7 +181,7 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   @Override
-  public void onLoaded(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onLoaded(long nowMs, CoordinatorResult out) {
     manager
         .tables
         .members
@@ -213,7 +213,7 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTime(long nowMs, CoordinatorResult out) {
     List<String> expired = manager.timeouts.pollExpired(nowMs);
     boolean initialDelayEnded =
         manager.transientState.initialDelayEndMs > 0 && !manager.isInInitialDelay(nowMs);
@@ -230,7 +230,7 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
     writeQueue.close(error, out);
   }
 }

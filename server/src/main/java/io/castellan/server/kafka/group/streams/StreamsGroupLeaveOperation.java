@@ -2,7 +2,7 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.List;
 import java.util.function.Consumer;
@@ -56,7 +56,7 @@ final class StreamsGroupLeaveOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     StreamsGroupException failure = rejection;
     responses.respond(
         callback,
@@ -84,7 +84,7 @@ final class StreamsGroupLeaveOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.onRollback();
     out.respond(callback, StreamsHeartbeatResult.forError(error, ""));
   }

@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMember;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.group.common.GroupCoordinatorRecordMap;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.LogBackedGroupStateValue;
+import io.castellan.server.kafka.group.common.PersistentGroupField;
+import io.castellan.server.kafka.group.common.PersistentGroupMap;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,12 +29,12 @@ final class StreamsGroupPersistentState {
   private static final TargetMetadata NEVER_ASSIGNED = new TargetMetadata(FIRST_EPOCH, 0);
 
   private final String groupId;
-  final LogBackedGroupStateValue<Metadata> group;
-  final LogBackedGroupStateValue<TargetMetadata> targetEpoch;
-  private final GroupCoordinatorRecordMap<String, Topology> topology;
-  final GroupCoordinatorRecordMap<String, MemberMetadata> members;
-  final GroupCoordinatorRecordMap<String, SortedMap<TaskId, StreamsTaskRole>> targetAssignments;
-  final GroupCoordinatorRecordMap<String, StreamsMemberAssignment> currentAssignments;
+  final PersistentGroupField<Metadata> group;
+  final PersistentGroupField<TargetMetadata> targetEpoch;
+  private final PersistentGroupMap<String, Topology> topology;
+  final PersistentGroupMap<String, MemberMetadata> members;
+  final PersistentGroupMap<String, SortedMap<TaskId, StreamsTaskRole>> targetAssignments;
+  final PersistentGroupMap<String, StreamsMemberAssignment> currentAssignments;
 
   final StreamsTaskOwnerIndex owners = new StreamsTaskOwnerIndex(this::processOf);
   private final Map<String, String> staticMembers = new HashMap<>();
@@ -42,32 +42,32 @@ final class StreamsGroupPersistentState {
   StreamsGroupPersistentState(String groupId, GroupStateWriteQueue writeQueue) {
     this.groupId = groupId;
     this.group =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue,
             NEW_GROUP,
             value ->
                 StreamsGroupRecordSerde.ofGroup(StreamsGroupRecordSerde.GROUP, groupId, value));
     this.targetEpoch =
-        new LogBackedGroupStateValue<>(
+        new PersistentGroupField<>(
             writeQueue,
             NEVER_ASSIGNED,
             value ->
                 StreamsGroupRecordSerde.ofGroup(
                     StreamsGroupRecordSerde.TARGET_EPOCH, groupId, value));
     this.topology =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue,
             (id, value) ->
                 StreamsGroupRecordSerde.ofGroup(StreamsGroupRecordSerde.TOPOLOGY, id, value));
     this.members =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue,
             (id, value) ->
                 StreamsGroupRecordSerde.ofMember(
                     StreamsGroupRecordSerde.MEMBER, groupId, id, value),
             this::onMemberChanged);
     this.targetAssignments =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue,
             (id, tasks) ->
                 StreamsGroupRecordSerde.ofMember(
@@ -76,7 +76,7 @@ final class StreamsGroupPersistentState {
                     id,
                     tasks == null ? null : StreamsGroupRecordSerde.target(tasks)));
     this.currentAssignments =
-        new GroupCoordinatorRecordMap<>(
+        new PersistentGroupMap<>(
             writeQueue,
             (id, current) ->
                 StreamsGroupRecordSerde.ofMember(

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.HashSet;
 import java.util.List;
@@ -178,7 +178,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+  public void respond(long nowMs, CoordinatorResult responses) {
     if (rejection == null) {
       try {
         responses.respond(callback, reconcile(nowMs));
@@ -228,7 +228,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   @Override
-  public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+  public void reject(ErrorCode error, CoordinatorResult out) {
     group.onRollback();
     out.respond(callback, StreamsHeartbeatResult.forError(error, ""));
   }

@@ -91,8 +91,8 @@ final class DelayedFetch {
     context.closeHooks().remove(onClosed);
     context.closeHooks().removeInputClosedHook(onInputClosed);
     if (!attempt.isFullyRead() || !attempt.isInPageCache() || needsConversion(attempt)) {
-      CatchUpFetchPayloadFactory backfill =
-          CatchUpFetchPayloadFactory.create(backfillScheduler, params.replica() != null);
+      DiskFetchPayloadFactory backfill =
+          DiskFetchPayloadFactory.create(backfillScheduler, params.replica() != null);
       readExecutor.execute(() -> continueOffEventLoop(attempt, backfill));
       return;
     }
@@ -151,14 +151,14 @@ final class DelayedFetch {
    * block the other connections of its event loop.
    */
   private void continueOffEventLoop(
-      FetchPartitionsReader attempt, CatchUpFetchPayloadFactory backfill) {
+      FetchPartitionsReader attempt, DiskFetchPayloadFactory backfill) {
     try (backfill) {
       completeOrDelay(attempt, backfill);
       backfill.readAhead();
     }
   }
 
-  private void completeOrDelay(FetchPartitionsReader attempt, CatchUpFetchPayloadFactory backfill) {
+  private void completeOrDelay(FetchPartitionsReader attempt, DiskFetchPayloadFactory backfill) {
     boolean ready;
     try {
       attempt.readDeferred();
@@ -184,7 +184,7 @@ final class DelayedFetch {
    *
    * @return false if down-conversion left no data and the fetch can keep waiting
    */
-  private boolean prepare(FetchPartitionsReader attempt, CatchUpFetchPayloadFactory backfill) {
+  private boolean prepare(FetchPartitionsReader attempt, DiskFetchPayloadFactory backfill) {
     if (!needsConversion(attempt)) {
       attempt.loadIntoPageCache(backfill);
       return true;

@@ -366,7 +366,7 @@ final class FetchPartitionsReader {
    * Loads the fetched records into the page cache. May block on disk, so it must not run on an
    * event loop.
    */
-  void loadIntoPageCache(CatchUpFetchPayloadFactory backfill) {
+  void loadIntoPageCache(DiskFetchPayloadFactory backfill) {
     results.replaceAll(result -> result.loaded(backfill));
   }
 

@@ -135,7 +135,7 @@ record PartitionFetchResult(
    * Returns this result with its records loaded into the page cache, or an error result if they
    * cannot be read.
    */
-  PartitionFetchResult loaded(CatchUpFetchPayloadFactory backfill) {
+  PartitionFetchResult loaded(DiskFetchPayloadFactory backfill) {
     if (slice == null || slice.isLikelyCached()) {
       return this;
     }

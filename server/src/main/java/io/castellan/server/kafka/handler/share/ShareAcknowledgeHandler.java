@@ -79,8 +79,8 @@ public final class ShareAcknowledgeHandler
       responder.send(errorResponse(error));
       return;
     }
-    ShareFetchAndAcknowledgeContext member =
-        new ShareFetchAndAcknowledgeContext(
+    ShareRequestContext member =
+        new ShareRequestContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     member.acknowledge(
         decode(groupId, request),
@@ -112,7 +112,7 @@ public final class ShareAcknowledgeHandler
   }
 
   private ShareAcknowledge.Response response(
-      ShareFetchAndAcknowledgeContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
+      ShareRequestContext member, Map<SharePartitionKey, ErrorCode> outcomes) {
     CurrentLeaderHintCollector hints = member.newLeaderHints();
     Map<Uuid, List<ShareAcknowledge.Response.PartitionData>> topics = new LinkedHashMap<>();
     outcomes.forEach(

@@ -72,8 +72,8 @@ public final class ShareFetchHandler
       responder.send(errorResponse(ErrorCode.GROUP_AUTHORIZATION_FAILED));
       return;
     }
-    ShareFetchAndAcknowledgeContext member =
-        new ShareFetchAndAcknowledgeContext(
+    ShareRequestContext member =
+        new ShareRequestContext(
             partitions, sharePartitionManager, sessions, context, groupId, memberId);
     Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements = new LinkedHashMap<>();
     ShareSessionCache.SessionResult sessionResult =
@@ -122,7 +122,7 @@ public final class ShareFetchHandler
   }
 
   private ShareSessionCache.SessionResult openOrUpdateSession(
-      ShareFetchAndAcknowledgeContext member,
+      ShareRequestContext member,
       ShareFetch.Request request,
       Map<SharePartitionKey, List<AcknowledgementBatch>> acknowledgements) {
     List<SharePartitionKey> requestedKeys = new ArrayList<>();

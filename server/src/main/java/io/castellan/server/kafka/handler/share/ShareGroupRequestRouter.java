@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.handler.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.GroupKind;
@@ -15,7 +15,7 @@ record ShareGroupRequestRouter(CoordinatorRouter<GroupCoordinatorShard> shards) 
   /** A task that the group coordinator runs on a share group. */
   interface Task {
     /** Runs this task on the lane of the coordinator shard that owns the share group. */
-    void run(ShareGroup group, long nowMs, CoordinatorRecordsAndResponses out);
+    void run(ShareGroup group, long nowMs, CoordinatorResult out);
   }
 
   /**

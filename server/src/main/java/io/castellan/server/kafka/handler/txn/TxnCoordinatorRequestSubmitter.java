@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.txn;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.txn.core.ProducerIdAndEpochResult;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
@@ -33,7 +33,7 @@ final class TxnCoordinatorRequestSubmitter {
         long newProducerId,
         Consumer<ProducerIdAndEpochResult> callback,
         long nowMs,
-        CoordinatorRecordsAndResponses out);
+        CoordinatorResult out);
   }
 
   TxnCoordinatorRequestSubmitter(

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.handler.txn;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
@@ -118,8 +118,7 @@ public final class TxnOffsetCommitHandler
                 request.generationIdOrMemberEpoch(),
                 true,
                 context.version() >= EPOCHS_SINCE),
-            new CoordinatorRecordsAndResponses.Producer(
-                request.producerId(), request.producerEpoch()),
+            new CoordinatorResult.Producer(request.producerId(), request.producerEpoch()),
             offsets);
     Consumer<List<ErrorCode>> whenCommitted =
         committed -> responder.send(encode(request, OffsetCommitHandler.merge(errors, committed)));

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.CompactedSegmentReplacement;
+import io.castellan.server.kafka.log.CompactedSegmentSwap;
 import io.castellan.server.kafka.log.CompactionPassResult;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
@@ -31,9 +31,9 @@ import java.util.Map;
  *
  * <p>Runs off the log's lane, on a thread that may block on disk. It reads the segments of one
  * {@link LogView} and retains each only while reading it. The log is unchanged until its lane swaps
- * a {@link CompactedSegmentReplacement} in ({@link PartitionLog#replaceSegments}), which succeeds
- * only if the source segments are still part of the log. Retention and truncation therefore never
- * wait for a compaction.
+ * a {@link CompactedSegmentSwap} in ({@link PartitionLog#replaceSegments}), which succeeds only if
+ * the source segments are still part of the log. Retention and truncation therefore never wait for
+ * a compaction.
  */
 public final class LogCompactionPass implements CompactionPassResult, AutoCloseable {
 
@@ -42,7 +42,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
   private final Path directory;
   private final LogView view;
   private final TopicConfig config;
-  private final LogCleanerThreadResources resources;
+  private final LogCleanerBuffers resources;
   private final long nowMs;
   private final List<AbortedTxn> retainedAborted = new ArrayList<>();
   private final CleanedTransactionMetadata transactions =
@@ -53,7 +53,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
   private long legacyDeleteHorizonMs;
 
   private LogCompactionPass(
-      PartitionLog log, TopicConfig config, LogCleanerThreadResources resources, long nowMs) {
+      PartitionLog log, TopicConfig config, LogCleanerBuffers resources, long nowMs) {
     this.log = log;
     this.topicPartition = log.topicPartition();
     this.directory = log.directory();
@@ -76,7 +76,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
       PartitionLog log,
       TopicConfig config,
       CleanableRange range,
-      LogCleanerThreadResources resources,
+      LogCleanerBuffers resources,
       long nowMs) {
     LogCompactionPass compaction = new LogCompactionPass(log, config, resources, nowMs);
     boolean started = false;
@@ -200,7 +200,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
    * @throws LogCleaningAbortedException if the cleaner is stopping or a source segment was deleted
    * @throws StorageException if a segment is corrupt or cannot be read or written
    */
-  public CompactedSegmentReplacement cleanNext(Map<Long, ProducerLastRecord> producers) {
+  public CompactedSegmentSwap cleanNext(Map<Long, ProducerLastRecord> producers) {
     List<LogSegment> sources = groups.get(nextGroup++);
     LogSegment cleaned =
         LogSegment.create(directory, sources.get(0).baseOffset(), SegmentFiles.CLEANED, nowMs);
@@ -228,10 +228,10 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
       // records have no timestamps.
       cleaned.setLastModifiedMs(sources.get(sources.size() - 1).lastModifiedMs());
       done = true;
-      return new CompactedSegmentReplacement(cleaned, sources, truncationCount());
+      return new CompactedSegmentSwap(cleaned, sources, truncationCount());
     } finally {
       if (!done) {
-        new CompactedSegmentReplacement(cleaned, sources, truncationCount()).discard();
+        new CompactedSegmentSwap(cleaned, sources, truncationCount()).discard();
       }
     }
   }

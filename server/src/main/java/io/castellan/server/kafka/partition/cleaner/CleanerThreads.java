@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogManager;
@@ -54,8 +54,8 @@ final class CleanerThreads implements AutoCloseable {
     for (Lane lane : lanes.all()) {
       Throttler throttler = new Throttler(() -> rate, lane.clock()::nanoTime);
       throttlers.add(throttler);
-      LogCleanerThreadResources resources =
-          new LogCleanerThreadResources(
+      LogCleanerBuffers resources =
+          new LogCleanerBuffers(
               config.limits(), count -> onBytes(throttler, count), throttler::isStopped);
       managerLane.execute(() -> findWork(lane, resources, throttler));
     }
@@ -67,7 +67,7 @@ final class CleanerThreads implements AutoCloseable {
    * Assigns the dirtiest log to a cleaner lane, or retries after the backoff. Runs on the manager's
    * lane.
    */
-  private void findWork(Lane lane, LogCleanerThreadResources resources, Throttler throttler) {
+  private void findWork(Lane lane, LogCleanerBuffers resources, Throttler throttler) {
     if (throttler.isStopped()) {
       return;
     }
@@ -94,7 +94,7 @@ final class CleanerThreads implements AutoCloseable {
       LogCleanerManager.LogToClean logToClean,
       CompactionTask.Outcome outcome,
       Lane lane,
-      LogCleanerThreadResources resources,
+      LogCleanerBuffers resources,
       Throttler throttler) {
     managerLane.execute(
         () -> {

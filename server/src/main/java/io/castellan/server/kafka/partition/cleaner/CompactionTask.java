@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.CompactedSegmentReplacement;
+import io.castellan.server.kafka.log.CompactedSegmentSwap;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.SegmentFlushTask;
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.cleaner.LogCleaningAbortedException;
 import io.castellan.server.kafka.log.cleaner.LogCompactionPass;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -57,7 +57,7 @@ public final class CompactionTask {
    */
   private final PartitionLog source;
 
-  private final LogCleanerThreadResources resources;
+  private final LogCleanerBuffers resources;
   private final LogManager logManager;
   private final Consumer<Outcome> onFinished;
   private @Nullable LogCompactionPass compaction;
@@ -80,7 +80,7 @@ public final class CompactionTask {
   public CompactionTask(
       Lane lane,
       LogCleanerManager.LogToClean logToClean,
-      LogCleanerThreadResources resources,
+      LogCleanerBuffers resources,
       LogManager logManager,
       Consumer<Outcome> onFinished) {
     this.lane = lane;
@@ -153,7 +153,7 @@ public final class CompactionTask {
                 clean -> onCleanerOffsetUpdated(Boolean.TRUE.equals(clean)));
             return;
           }
-          CompactedSegmentReplacement cleaned = running.cleanNext(producers);
+          CompactedSegmentSwap cleaned = running.cleanNext(producers);
           swapState = SwapState.NOT_STARTED;
           runOnLogLane(
               partitionLog -> replace(partitionLog, cleaned),
@@ -168,7 +168,7 @@ public final class CompactionTask {
    *     log has changed or is being moved to another directory
    */
   private @Nullable Map<Long, ProducerLastRecord> replace(
-      PartitionLog partitionLog, CompactedSegmentReplacement cleaned) {
+      PartitionLog partitionLog, CompactedSegmentSwap cleaned) {
     swapState = SwapState.STARTED;
     if (partition.isMoving()
         || !partitionLog.replaceSegments(cleaned, partition.lane().clock().wallClockMs())) {
@@ -180,7 +180,7 @@ public final class CompactionTask {
 
   private void onReplaced(
       LogCompactionPass running,
-      CompactedSegmentReplacement cleaned,
+      CompactedSegmentSwap cleaned,
       @Nullable Map<Long, ProducerLastRecord> producers) {
     runStep(
         () -> {

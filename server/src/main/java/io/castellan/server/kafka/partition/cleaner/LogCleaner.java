@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.partition.cleaner;
 
-import io.castellan.server.kafka.log.cleaner.LogCleanerThreadResources;
+import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogManager;
@@ -32,10 +32,7 @@ public final class LogCleaner implements AutoCloseable {
    * @param bytesPerSecond {@code log.cleaner.io.max.bytes.per.second}, shared by all threads
    */
   public record Config(
-      int threads,
-      long backoffMs,
-      LogCleanerThreadResources.Limits limits,
-      double bytesPerSecond) {}
+      int threads, long backoffMs, LogCleanerBuffers.Limits limits, double bytesPerSecond) {}
 
   private final LogManager logManager;
   private final HostedPartitionRegistry registry;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.share.coordinator;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -43,7 +43,7 @@ final class ShareCoordinatorPartitionWriteQueue {
    * flight.
    */
   interface Operation {
-    void run(long nowMs, CoordinatorRecordsAndResponses out);
+    void run(long nowMs, CoordinatorResult out);
   }
 
   private record QueuedOperation(Operation request, Consumer<ErrorCode> onError) {}
@@ -58,11 +58,7 @@ final class ShareCoordinatorPartitionWriteQueue {
    *
    * @param onError called instead if the request cannot run
    */
-  void submit(
-      Operation request,
-      Consumer<ErrorCode> onError,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+  void submit(Operation request, Consumer<ErrorCode> onError, long nowMs, CoordinatorResult out) {
     if (!writing) {
       request.run(nowMs, out);
     } else if (waiting.size() < MAX_WAITING) {
@@ -84,7 +80,7 @@ final class ShareCoordinatorPartitionWriteQueue {
       int updatesPerSnapshot,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (before.updatesSinceSnapshot() < updatesPerSnapshot && !logMayDiverge) {
       append(
           ShareGroupStateRecordSerde.update(key, update),
@@ -101,9 +97,7 @@ final class ShareCoordinatorPartitionWriteQueue {
 
   /** Writes a snapshot of the share partition's state to {@code __share_group_state}. */
   void snapshot(
-      ShareStateRecord.Snapshot snapshot,
-      Consumer<ErrorCode> callback,
-      CoordinatorRecordsAndResponses out) {
+      ShareStateRecord.Snapshot snapshot, Consumer<ErrorCode> callback, CoordinatorResult out) {
     append(
         ShareGroupStateRecordSerde.snapshot(key, snapshot),
         () -> {
@@ -115,7 +109,7 @@ final class ShareCoordinatorPartitionWriteQueue {
   }
 
   /** Deletes the share partition's state by writing a tombstone record. */
-  void delete(Consumer<ErrorCode> callback, CoordinatorRecordsAndResponses out) {
+  void delete(Consumer<ErrorCode> callback, CoordinatorResult out) {
     append(ShareGroupStateRecordSerde.tombstone(key), () -> state = null, callback, out);
   }
 
@@ -123,7 +117,7 @@ final class ShareCoordinatorPartitionWriteQueue {
       CoordinatorRecord record,
       Runnable whenWritten,
       Consumer<ErrorCode> callback,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     writing = true;
     out.append(
         List.of(record),
@@ -150,7 +144,7 @@ final class ShareCoordinatorPartitionWriteQueue {
   }
 
   /** Fails the queued requests because the coordinator has moved. */
-  void close(CoordinatorRecordsAndResponses out) {
+  void close(CoordinatorResult out) {
     waiting.forEach(queued -> out.respond(queued.onError, ErrorCode.NOT_COORDINATOR));
     waiting.clear();
   }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
@@ -56,7 +56,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       long startOffset,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ShareCoordinatorPartitionWriteQueue entry = entry(key);
     entry.submit(
         (now, next) -> {
@@ -97,7 +97,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       int leaderEpoch,
       BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     Consumer<ErrorCode> onError = error -> callback.accept(error, null);
     if (entry == null) {
@@ -146,7 +146,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       SharePartitionStateUpdate update,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(update.key());
     if (entry == null) {
       out.respond(callback, ErrorCode.INVALID_REQUEST);
@@ -193,10 +193,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   /** Deletes a share partition's state. Succeeds if there is none. */
   public void delete(
-      SharePartitionKey key,
-      Consumer<ErrorCode> callback,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      SharePartitionKey key, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
     ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
     if (entry == null) {
       out.respond(callback, ErrorCode.NONE);
@@ -236,8 +233,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    *
    * @param callback receives {@code NONE} once all snapshots are written, or the first error
    */
-  public void snapshotAll(
-      Consumer<ErrorCode> callback, long nowMs, CoordinatorRecordsAndResponses out) {
+  public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
     entries.values().removeIf(ShareCoordinatorPartitionWriteQueue::isUnused);
     ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
     for (ShareCoordinatorPartitionWriteQueue entry : entries.values()) {
@@ -321,10 +317,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch,
-      OpenTransactionRecordKeys pending,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {}
+      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorResult out) {}
 
   /**
    * Does nothing, because share coordinators never write to {@code __share_group_state}
@@ -335,7 +328,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   public void onTransactionCommitted(long nowMs) {}
 
   @Override
-  public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onUnloaded(long nowMs, CoordinatorResult out) {
     entries.values().forEach(entry -> entry.close(out));
     entries.clear();
   }
@@ -348,5 +341,5 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {}
+  public void onTime(long nowMs, CoordinatorResult out) {}
 }

@@ -87,7 +87,7 @@ public final class DefaultShareStatePersister implements ShareStatePersister {
     void run(
         ShareCoordinatorShard shard,
         long nowMs,
-        io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses out);
+        io.castellan.server.kafka.coordinator.CoordinatorResult out);
   }
 
   @Override

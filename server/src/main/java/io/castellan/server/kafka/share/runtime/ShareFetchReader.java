@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
-import io.castellan.server.kafka.log.LogSliceBatchHeader;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.RecordBatchSummary;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.share.partition.AcquiredRecords;
@@ -91,7 +91,7 @@ final class ShareFetchReader {
       }
       boolean sliceHandedOff = false;
       try {
-        List<LogSliceBatchHeader> batches = slice.batches(offset + request.maxRecords());
+        List<RecordBatchSummary> batches = slice.batches(offset + request.maxRecords());
         List<AcquiredRecords> acquired =
             sharePartition.acquire(
                 request, offset, markSkippedBatches(batches, view, config, offset, slice), nowMs);
@@ -120,14 +120,14 @@ final class ShareFetchReader {
    * marked as not to be delivered.
    */
   private static List<ShareFetchBatchRange> markSkippedBatches(
-      List<LogSliceBatchHeader> batches,
+      List<RecordBatchSummary> batches,
       LogView view,
       SharePartitionConfig config,
       long offset,
       LogSegmentSlice slice) {
     List<AbortedTxn> aborted = config.readCommitted() ? view.abortedTxns(offset, slice) : List.of();
     List<ShareFetchBatchRange> fetched = new ArrayList<>(batches.size());
-    for (LogSliceBatchHeader batch : batches) {
+    for (RecordBatchSummary batch : batches) {
       boolean skipped =
           batch.isControl()
               || (batch.txnProducerId() != RecordBatch.NO_PRODUCER_ID
@@ -137,7 +137,7 @@ final class ShareFetchReader {
     return fetched;
   }
 
-  private static boolean belongsTo(AbortedTxn txn, LogSliceBatchHeader batch) {
+  private static boolean belongsTo(AbortedTxn txn, RecordBatchSummary batch) {
     return txn.producerId() == batch.txnProducerId()
         && txn.firstOffset() <= batch.firstOffset()
         && txn.lastOffset() >= batch.lastOffset();
@@ -148,12 +148,12 @@ final class ShareFetchReader {
    * records.
    */
   private static LogSegmentSlice trimToAcquired(
-      LogSegmentSlice slice, List<LogSliceBatchHeader> batches, List<AcquiredRecords> acquired) {
+      LogSegmentSlice slice, List<RecordBatchSummary> batches, List<AcquiredRecords> acquired) {
     long first = acquired.get(0).firstOffset();
     long last = acquired.get(acquired.size() - 1).lastOffset();
     int from = -1;
     int until = 0;
-    for (LogSliceBatchHeader batch : batches) {
+    for (RecordBatchSummary batch : batches) {
       if (batch.lastOffset() >= first && batch.firstOffset() <= last) {
         from = from < 0 ? batch.position() : from;
         until = batch.position() + batch.sizeInBytes();

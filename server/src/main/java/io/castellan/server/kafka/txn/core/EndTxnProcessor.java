@@ -3,7 +3,7 @@ package io.castellan.server.kafka.txn.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.Map;
 import java.util.function.Consumer;
 
@@ -50,7 +50,7 @@ final class EndTxnProcessor {
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     switch (current.state()) {
       case ONGOING -> prepare(entry, current, request, callback, nowMs, out);
       case PREPARE_COMMIT, PREPARE_ABORT ->
@@ -82,7 +82,7 @@ final class EndTxnProcessor {
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (request.bumpsEpoch()
         && TransactionMetadata.isEpochExhausted(current.epoch())
         && request.spareProducerId() == RecordBatch.NO_PRODUCER_ID) {
@@ -115,7 +115,7 @@ final class EndTxnProcessor {
       TransactionMetadataCacheEntry entry,
       TransactionMetadataCacheEntry.WriteCallback onPrepared,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     TransactionMetadata current = entry.current;
     if (current == null || current.state() != KafkaTransactionState.ONGOING) {
       throw new IllegalStateException(
@@ -137,7 +137,7 @@ final class EndTxnProcessor {
       TransactionMetadataCacheEntry entry,
       TransactionMetadata prepared,
       TransactionMetadataCacheEntry.WriteCallback onPrepared,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     entry.write(
         prepared,
         out,
@@ -157,7 +157,7 @@ final class EndTxnProcessor {
       TransactionMetadataCacheEntry entry,
       TransactionMetadata prepared,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     entry.partitionsAwaitingMarker.clear();
     entry.partitionsAwaitingMarker.addAll(prepared.partitions());
     entry.failures = 0;
@@ -169,9 +169,7 @@ final class EndTxnProcessor {
   }
 
   private void sendMarkers(
-      TransactionMetadataCacheEntry entry,
-      TransactionMetadata prepared,
-      CoordinatorRecordsAndResponses out) {
+      TransactionMetadataCacheEntry entry, TransactionMetadata prepared, CoordinatorResult out) {
     entry.retryAtMs = Long.MAX_VALUE;
     out.respond(
         markerWriter::write,
@@ -194,7 +192,7 @@ final class EndTxnProcessor {
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     TransactionMetadata current = entry.current;
     if (current == null
         || !current.state().isPrepared()
@@ -225,7 +223,7 @@ final class EndTxnProcessor {
       TransactionMetadataCacheEntry entry,
       TransactionMetadata prepared,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     entry.retryAtMs = Long.MAX_VALUE;
     entry.write(
         prepared.complete(nowMs),
@@ -254,10 +252,7 @@ final class EndTxnProcessor {
    * Retries the failed writes of transaction markers and of CompleteCommit or CompleteAbort records
    * whose backoff has elapsed.
    */
-  void onTime(
-      Iterable<TransactionMetadataCacheEntry> entries,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+  void onTime(Iterable<TransactionMetadataCacheEntry> entries, long nowMs, CoordinatorResult out) {
     if (nowMs < wakeAtMs) {
       return;
     }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -15,13 +15,13 @@ import java.util.function.Function;
 final class InitProducerIdProcessor {
   private final Map<String, TransactionMetadataCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
-  private final DeferredTxnCoordinatorRequests waiters;
+  private final ConcurrentTxnRequestQueue waiters;
   private final Function<String, TransactionMetadataCacheEntry> newEntry;
 
   InitProducerIdProcessor(
       Map<String, TransactionMetadataCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
-      DeferredTxnCoordinatorRequests waiters,
+      ConcurrentTxnRequestQueue waiters,
       Function<String, TransactionMetadataCacheEntry> newEntry) {
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
@@ -39,7 +39,7 @@ final class InitProducerIdProcessor {
       Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     TransactionMetadataCacheEntry entry = entries.get(request.transactionalId());
     if (entry == null) {
       create(request, callback, nowMs, out);
@@ -82,10 +82,10 @@ final class InitProducerIdProcessor {
       Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     waiters.defer(
         entry,
-        new DeferredTxnCoordinatorRequests.DeferredRequest(
+        new ConcurrentTxnRequestQueue.DeferredRequest(
             deadlineMs,
             (retryDeadlineMs, laterMs, next) ->
                 init(request, callback, retryDeadlineMs, laterMs, next),
@@ -98,7 +98,7 @@ final class InitProducerIdProcessor {
       InitProducerIdParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     if (request.spareProducerId() < 0) {
       out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
@@ -139,7 +139,7 @@ final class InitProducerIdProcessor {
       TransactionMetadata current,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     boolean isCurrent = !request.hasProducerId() || request.epoch() == current.epoch();
     if (!isCurrent) {
       // An InitProducerId request with the previous epoch is a retry after a lost response, so

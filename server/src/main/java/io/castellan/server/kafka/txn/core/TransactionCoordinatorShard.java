@@ -2,7 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.nio.ByteBuffer;
@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TransactionCoordinatorShard implements CoordinatorShard {
   private final Map<String, TransactionMetadataCacheEntry> entries = new HashMap<>();
-  private final DeferredTxnCoordinatorRequests waiters = new DeferredTxnCoordinatorRequests();
+  private final ConcurrentTxnRequestQueue waiters = new ConcurrentTxnRequestQueue();
   private final EndTxnProcessor endTxnProcessor;
   private final InitProducerIdProcessor initProcessor;
   private final TxnExpirationManager expiration;
@@ -57,9 +57,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       InitProducerIdParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     initProcessor.init(
-        request, callback, DeferredTxnCoordinatorRequests.deadlineFrom(nowMs), nowMs, out);
+        request, callback, ConcurrentTxnRequestQueue.deadlineFrom(nowMs), nowMs, out);
     expiration.scheduleChecks(nowMs);
   }
 
@@ -74,13 +74,13 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       boolean bumpsEpoch,
       Consumer<ErrorCode> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     add(
         producer,
         partitions,
         bumpsEpoch,
         callback,
-        DeferredTxnCoordinatorRequests.deadlineFrom(nowMs),
+        ConcurrentTxnRequestQueue.deadlineFrom(nowMs),
         nowMs,
         out);
   }
@@ -92,19 +92,19 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long deadlineMs,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || entry == null || current == null) {
       out.respond(callback, rejection);
     } else if (entry.writing || current.state().isPrepared()) {
-      DeferredTxnCoordinatorRequests.RetriableRequest retry =
+      ConcurrentTxnRequestQueue.RetriableRequest retry =
           (retryDeadlineMs, laterMs, next) ->
               add(producer, partitions, bumpsEpoch, callback, retryDeadlineMs, laterMs, next);
       waiters.defer(
           entry,
-          new DeferredTxnCoordinatorRequests.DeferredRequest(deadlineMs, retry, callback),
+          new ConcurrentTxnRequestQueue.DeferredRequest(deadlineMs, retry, callback),
           nowMs,
           out);
     } else if (current.state() == KafkaTransactionState.ONGOING
@@ -129,7 +129,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     TransactionalProducerIdentity producer = request.producer();
     TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
     TransactionMetadata current = entry == null ? null : entry.current;
@@ -202,7 +202,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     TransactionMetadataCacheEntry entry = entries.get(sent.transactionalId());
     if (entry != null) {
       endTxnProcessor.onMarkers(entry, sent, outcomes, nowMs, out);
@@ -246,10 +246,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch,
-      OpenTransactionRecordKeys pending,
-      long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      int leaderEpoch, OpenTransactionRecordKeys pending, long nowMs, CoordinatorResult out) {
     endTxnProcessor.setCoordinatorEpoch(leaderEpoch);
     for (TransactionMetadataCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
@@ -272,7 +269,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onUnloaded(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onUnloaded(long nowMs, CoordinatorResult out) {
     // Do not respond here to requests that are waiting for a write to the transaction log. They get
     // their response when that write fails.
     entries.clear();
@@ -288,7 +285,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  public void onTime(long nowMs, CoordinatorResult out) {
     waiters.onTime(nowMs, out);
     endTxnProcessor.onTime(entries.values(), nowMs, out);
     expiration.onTime(nowMs, out);

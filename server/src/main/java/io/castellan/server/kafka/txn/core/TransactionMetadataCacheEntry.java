@@ -3,7 +3,7 @@ package io.castellan.server.kafka.txn.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayDeque;
 import java.util.HashSet;
 import java.util.List;
@@ -52,10 +52,10 @@ final class TransactionMetadataCacheEntry {
    */
   long retryAtMs = Long.MAX_VALUE;
 
-  /** The deferred requests, in deadline order; see {@link DeferredTxnCoordinatorRequests}. */
-  final ArrayDeque<DeferredTxnCoordinatorRequests.DeferredRequest> waiting = new ArrayDeque<>(0);
+  /** The deferred requests, in deadline order; see {@link ConcurrentTxnRequestQueue}. */
+  final ArrayDeque<ConcurrentTxnRequestQueue.DeferredRequest> waiting = new ArrayDeque<>(0);
 
-  private final DeferredTxnCoordinatorRequests waiters;
+  private final ConcurrentTxnRequestQueue waiters;
   private final BooleanSupplier useV1Records;
 
   /**
@@ -65,7 +65,7 @@ final class TransactionMetadataCacheEntry {
    *     TransactionStateRecordSerde#of}
    */
   TransactionMetadataCacheEntry(
-      String id, DeferredTxnCoordinatorRequests waiters, BooleanSupplier useV1Records) {
+      String id, ConcurrentTxnRequestQueue waiters, BooleanSupplier useV1Records) {
     this.id = id;
     this.waiters = waiters;
     this.useV1Records = useV1Records;
@@ -82,14 +82,14 @@ final class TransactionMetadataCacheEntry {
      * @param error {@link ErrorCode#NONE} if the transition is committed and applied; otherwise the
      *     error for the client
      */
-    void onWritten(ErrorCode error, long nowMs, CoordinatorRecordsAndResponses next);
+    void onWritten(ErrorCode error, long nowMs, CoordinatorResult next);
   }
 
   /**
    * Writes new transaction metadata to the transaction log, and applies it in memory once the
    * record is committed.
    */
-  void write(TransactionMetadata next, CoordinatorRecordsAndResponses out, WriteCallback callback) {
+  void write(TransactionMetadata next, CoordinatorResult out, WriteCallback callback) {
     writing = true;
     out.append(
         List.of(TransactionStateRecordSerde.of(next, useV1Records.getAsBoolean())),

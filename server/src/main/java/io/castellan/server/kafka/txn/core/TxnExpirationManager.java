@@ -2,7 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +22,7 @@ final class TxnExpirationManager {
 
   private final Map<String, TransactionMetadataCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
-  private final DeferredTxnCoordinatorRequests waiters;
+  private final ConcurrentTxnRequestQueue waiters;
   private final TxnCoordinatorOptions options;
   private long timeoutCheckAtMs = Long.MAX_VALUE;
   private long expiryCheckAtMs = Long.MAX_VALUE;
@@ -30,7 +30,7 @@ final class TxnExpirationManager {
   TxnExpirationManager(
       Map<String, TransactionMetadataCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
-      DeferredTxnCoordinatorRequests waiters,
+      ConcurrentTxnRequestQueue waiters,
       TxnCoordinatorOptions options) {
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
@@ -57,7 +57,7 @@ final class TxnExpirationManager {
     return Math.min(timeoutCheckAtMs, expiryCheckAtMs);
   }
 
-  void onTime(long nowMs, CoordinatorRecordsAndResponses out) {
+  void onTime(long nowMs, CoordinatorResult out) {
     if (timeoutCheckAtMs <= nowMs) {
       timeoutCheckAtMs = Long.MAX_VALUE;
       abortTimedOut(nowMs, out);
@@ -69,7 +69,7 @@ final class TxnExpirationManager {
     }
   }
 
-  private void abortTimedOut(long nowMs, CoordinatorRecordsAndResponses out) {
+  private void abortTimedOut(long nowMs, CoordinatorResult out) {
     boolean anyOpen = false;
     for (TransactionMetadataCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
@@ -92,7 +92,7 @@ final class TxnExpirationManager {
     }
   }
 
-  private void deleteExpiredIds(long nowMs, CoordinatorRecordsAndResponses out) {
+  private void deleteExpiredIds(long nowMs, CoordinatorResult out) {
     List<TransactionMetadataCacheEntry> batch = new ArrayList<>();
     int chars = 0;
     for (TransactionMetadataCacheEntry entry : entries.values()) {
@@ -120,8 +120,7 @@ final class TxnExpirationManager {
     };
   }
 
-  private void writeTombstones(
-      List<TransactionMetadataCacheEntry> expired, CoordinatorRecordsAndResponses out) {
+  private void writeTombstones(List<TransactionMetadataCacheEntry> expired, CoordinatorResult out) {
     List<CoordinatorRecord> tombstones = new ArrayList<>(expired.size());
     for (TransactionMetadataCacheEntry entry : expired) {
       entry.writing = true;

@@ -102,7 +102,8 @@ public final class FastLeaderElection {
   }
 
   /** Starts an election. */
-  public FastLeaderElectionOutput lookForLeader(FastLeaderElectionCandidate newState, long nowMs) {
+  public FastLeaderElectionStepResult lookForLeader(
+      FastLeaderElectionCandidate newState, long nowMs) {
     candidateState = newState;
     boolean mayLead = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
     ownVote =
@@ -158,7 +159,7 @@ public final class FastLeaderElection {
    *
    * @param newState this server's current state
    */
-  public FastLeaderElectionOutput designateLeader(
+  public FastLeaderElectionStepResult designateLeader(
       FastLeaderElectionCandidate newState, long leader) {
     candidateState = newState;
     ownVote = Vote.NONE;
@@ -171,7 +172,7 @@ public final class FastLeaderElection {
    *
    * @param from the sender's server ID, as identified by the connection
    */
-  public FastLeaderElectionOutput onMessage(long from, ElectionMessage message, long nowMs) {
+  public FastLeaderElectionStepResult onMessage(long from, ElectionMessage message, long nowMs) {
     unreachable.remove(from);
     if (!candidateState.quorumVerifier().isVoter(from)) {
       // The sender is not a voter: it is an observer or a server that is still joining. Respond to
@@ -179,7 +180,7 @@ public final class FastLeaderElection {
       OutboundElectionNotification response = notificationTo(from);
       return nonVoterThrottle.tryAcquire(response, nowMs)
           ? output(List.of(response), null)
-          : FastLeaderElectionOutput.NONE;
+          : FastLeaderElectionStepResult.NONE;
     }
     if (message.state() == PeerState.LOOKING) {
       lastLookingMs.put(from, nowMs);
@@ -190,12 +191,12 @@ public final class FastLeaderElection {
     if (state != PeerState.LOOKING) {
       return message.state() == PeerState.LOOKING
           ? respondToLookingServer(from, message)
-          : FastLeaderElectionOutput.NONE;
+          : FastLeaderElectionStepResult.NONE;
     }
     if (!candidateState.quorumVerifier().isVoter(message.leader())) {
       return message.state() == PeerState.LOOKING
           ? onNonVoting(from, nowMs)
-          : FastLeaderElectionOutput.NONE;
+          : FastLeaderElectionStepResult.NONE;
     }
     if (!isBehind(message)) {
       resendAtMs = nowMs + resendMs;
@@ -203,7 +204,7 @@ public final class FastLeaderElection {
     return switch (message.state()) {
       case LOOKING -> onLooking(from, message, nowMs);
       case FOLLOWING, LEADING -> output(List.of(), onDecidedVote(from, message));
-      case OBSERVING -> FastLeaderElectionOutput.NONE;
+      case OBSERVING -> FastLeaderElectionStepResult.NONE;
     };
   }
 
@@ -222,28 +223,28 @@ public final class FastLeaderElection {
    * Records that a voter is unreachable and so will not send a better vote. The final wait for
    * better votes is skipped if every voter either agrees with this server or is unreachable.
    */
-  public FastLeaderElectionOutput onUnreachable(long serverId, long nowMs) {
+  public FastLeaderElectionStepResult onUnreachable(long serverId, long nowMs) {
     if (!candidateState.quorumVerifier().isVoter(serverId)) {
       // an unreachable non-voter does not affect the election
-      return FastLeaderElectionOutput.NONE;
+      return FastLeaderElectionStepResult.NONE;
     }
     unreachable.add(serverId);
     if (state != PeerState.LOOKING || finalizeAtMs == NO_DEADLINE) {
-      return FastLeaderElectionOutput.NONE;
+      return FastLeaderElectionStepResult.NONE;
     }
     finalizeAtMs = Math.min(finalizeAtMs, finalizeDeadlineMs(nowMs));
     return output(List.of(), null);
   }
 
   /** Finalizes the election or resends the vote, whichever is due. */
-  public FastLeaderElectionOutput onTimer(long nowMs) {
+  public FastLeaderElectionStepResult onTimer(long nowMs) {
     if (nowMs >= finalizeAtMs) {
       ZabElectionResult result = finish(vote);
       awaitingEstablishment = true;
       return output(List.of(), result);
     }
     if (nowMs < resendAtMs) {
-      return FastLeaderElectionOutput.NONE;
+      return FastLeaderElectionStepResult.NONE;
     }
     resendMs = Math.min(2 * resendMs, timeouts.maxResendMs());
     resendAtMs = nowMs + resendMs;
@@ -268,20 +269,20 @@ public final class FastLeaderElection {
   }
 
   /** Sends the election result to a server that is still LOOKING or has started a new election. */
-  private FastLeaderElectionOutput respondToLookingServer(long from, ElectionMessage message) {
+  private FastLeaderElectionStepResult respondToLookingServer(long from, ElectionMessage message) {
     if (message.round() == round) {
       roundVotes.put(from, message);
     }
     return output(List.of(notificationTo(from)), null);
   }
 
-  private FastLeaderElectionOutput onLooking(long from, ElectionMessage message, long nowMs) {
+  private FastLeaderElectionStepResult onLooking(long from, ElectionMessage message, long nowMs) {
     if (message.round() < round) {
       // The sender is in an earlier round, so its vote does not count until it catches up.
       return output(List.of(notificationTo(from)), null);
     }
     if (ownVote.zxid() == -1 || message.zxid() == -1) {
-      return FastLeaderElectionOutput.NONE;
+      return FastLeaderElectionStepResult.NONE;
     }
     Vote received = voteOf(message);
     List<OutboundElectionNotification> notifications = List.of();
@@ -297,9 +298,9 @@ public final class FastLeaderElection {
     return output(notifications, null);
   }
 
-  private FastLeaderElectionOutput onNonVoting(long from, long nowMs) {
+  private FastLeaderElectionStepResult onNonVoting(long from, long nowMs) {
     if (candidateState.quorumVerifier().mayLead(from) || !nonVoting.add(from)) {
-      return FastLeaderElectionOutput.NONE;
+      return FastLeaderElectionStepResult.NONE;
     }
     updateFinalizeDeadline(nowMs);
     return output(List.of(), null);
@@ -416,8 +417,8 @@ public final class FastLeaderElection {
             candidateState.config()));
   }
 
-  private static FastLeaderElectionOutput output(
+  private static FastLeaderElectionStepResult output(
       List<OutboundElectionNotification> notifications, @Nullable ZabElectionResult result) {
-    return new FastLeaderElectionOutput(notifications, result);
+    return new FastLeaderElectionStepResult(notifications, result);
   }
 }

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
@@ -636,7 +636,7 @@ final class ControllerIsrAndReassignmentTest {
         List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 13)), lastOutput.writes());
   }
 
-  private ControllerEventEffects lastOutput = new ControllerEventEffects();
+  private ControllerActionBatch lastOutput = new ControllerActionBatch();
 
   private void start(
       Map<Integer, BrokerImage> brokers, List<Integer> replicas, PartitionStateZnode state) {

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch.StopReplica;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.InMemoryReplicaLog;
 import io.castellan.server.kafka.replication.core.IsrChange;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.ControllerEventEffects.StopReplica;
+import io.castellan.server.kafka.controller.core.ControllerActionBatch.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import java.util.ArrayList;
@@ -155,7 +155,7 @@ final class SimulatedController {
     }
   }
 
-  void execute(ControllerEventEffects output) {
+  void execute(ControllerActionBatch output) {
     if (stopped) {
       return;
     }

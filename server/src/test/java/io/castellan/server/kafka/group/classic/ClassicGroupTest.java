@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.nio.charset.StandardCharsets;
@@ -27,7 +27,7 @@ class ClassicGroupTest {
   private int suffix;
   private ErrorCode storeResult = ErrorCode.NONE;
   private boolean holdStores;
-  private final List<CoordinatorRecordsAndResponses.Append> heldStores = new ArrayList<>();
+  private final List<CoordinatorResult.Append> heldStores = new ArrayList<>();
   private ClassicGroup group = group(OPTIONS);
 
   private ClassicGroup group(GroupCoordinatorOptions options) {
@@ -38,9 +38,9 @@ class ClassicGroupTest {
    * Sends the responses and completes the log appends that the group has queued, as the coordinator
    * runtime would. If {@code holdStores} is set, the appends are left pending instead.
    */
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       if (holdStores) {
         heldStores.add(append);
       } else {
@@ -49,8 +49,8 @@ class ClassicGroupTest {
     }
   }
 
-  private void completeAppend(CoordinatorRecordsAndResponses.Append append) {
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+  private void completeAppend(CoordinatorResult.Append append) {
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(storeResult, nowMs, next);
     applyEffects(next);
   }
@@ -91,7 +91,7 @@ class ClassicGroupTest {
 
   private ResponseHolder<ClassicJoinGroupResult> join(ClassicJoinGroupRequest request) {
     ResponseHolder<ClassicJoinGroupResult> response = new ResponseHolder<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.join(request, response::set, nowMs, out);
     applyEffects(out);
     return response;
@@ -104,7 +104,7 @@ class ClassicGroupTest {
   private ResponseHolder<ClassicSyncGroupResult> sync(
       ClassicJoinGroupResult joined, Map<String, Bytes> assignments) {
     ResponseHolder<ClassicSyncGroupResult> response = new ResponseHolder<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.sync(
         new ClassicSyncGroupRequest(
             joined.memberId(),
@@ -123,7 +123,7 @@ class ClassicGroupTest {
   private void advanceTime(long ms) {
     nowMs += ms;
     if (group.wakeAtMs() <= nowMs) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       group.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -230,7 +230,7 @@ class ClassicGroupTest {
   void storesEmptyGroupWhenLastMemberLeaves() {
     ClassicJoinGroupResult leader = stableLeader();
     holdStores = true;
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     assertEquals(ErrorCode.NONE, group.leave(leader.memberId(), null, nowMs, out));
     applyEffects(out);
     assertEquals(ClassicGroupState.EMPTY, group.state());
@@ -276,7 +276,7 @@ class ClassicGroupTest {
     sync(join(other.memberId()).get(), Map.of());
     syncStatic(shortTimeout.get(), "i", Map.of());
     nowMs += 100; // Advance time until the dynamic member's session expires.
-    group.onTime(nowMs, new CoordinatorRecordsAndResponses());
+    group.onTime(nowMs, new CoordinatorResult());
     assertEquals(ClassicGroupState.PREPARING_REBALANCE, group.state());
     assertTrue(group.wakeAtMs() > nowMs);
   }
@@ -422,7 +422,7 @@ class ClassicGroupTest {
     GroupCoordinatorOptions smaller = new GroupCoordinatorOptions(10, 60_000, 0, 1, 4096, 1000);
     group = ClassicGroup.restore(stored, smaller, () -> "x", nowMs);
     assertEquals(ClassicGroupState.STABLE, group.state());
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.onLoaded(1, nowMs, out);
     applyEffects(out);
 
@@ -493,7 +493,7 @@ class ClassicGroupTest {
   private ResponseHolder<ClassicSyncGroupResult> syncStatic(
       ClassicJoinGroupResult joined, String instanceId, Map<String, Bytes> assignments) {
     ResponseHolder<ClassicSyncGroupResult> response = new ResponseHolder<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.sync(
         new ClassicSyncGroupRequest(
             joined.memberId(), instanceId, joined.generation(), null, null, assignments),

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -16,11 +16,11 @@ import org.junit.jupiter.api.Test;
 class GroupStateWriteQueueTest {
   private final GroupStateWriteQueue writeQueue =
       new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {});
-  private final GroupCoordinatorRecordMap<String, String> table =
-      new GroupCoordinatorRecordMap<>(
+  private final PersistentGroupMap<String, String> table =
+      new PersistentGroupMap<>(
           writeQueue,
           (key, value) -> new CoordinatorRecord(bytes(key), value == null ? null : bytes(value)));
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private final List<String> responsesSeen = new ArrayList<>();
 
   @Test
@@ -71,27 +71,27 @@ class GroupStateWriteQueueTest {
           }
 
           @Override
-          public void respond(long nowMs, CoordinatorRecordsAndResponses responses) {
+          public void respond(long nowMs, CoordinatorResult responses) {
             responses.respond(responsesSeen::add, name);
           }
 
           @Override
-          public void reject(ErrorCode error, CoordinatorRecordsAndResponses out) {
+          public void reject(ErrorCode error, CoordinatorResult out) {
             out.respond(responsesSeen::add, name + ": " + error);
           }
         };
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     writeQueue.submit(operation, 0, out);
     applyEffects(out);
   }
 
   private void completeAppend(ErrorCode outcome) {
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    CoordinatorResult next = new CoordinatorResult();
     appends.remove().whenCommitted().onCommitted(outcome, 0, next);
     applyEffects(next);
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
   }

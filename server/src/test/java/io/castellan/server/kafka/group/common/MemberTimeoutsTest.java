@@ -17,8 +17,8 @@ class MemberTimeoutsTest {
   private static final FakeAssignment STABLE = new FakeAssignment(1, false);
   private static final FakeAssignment REVOKING = new FakeAssignment(1, true);
 
-  private final GroupCoordinatorRecordMap<String, String> members =
-      new GroupCoordinatorRecordMap<>(
+  private final PersistentGroupMap<String, String> members =
+      new PersistentGroupMap<>(
           new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {}),
           (memberId, row) -> new CoordinatorRecord(new byte[0], null));
   private final MemberTimeouts timeouts = new MemberTimeouts(members);

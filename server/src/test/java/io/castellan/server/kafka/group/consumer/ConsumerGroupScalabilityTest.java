@@ -7,7 +7,7 @@ import com.sun.management.ThreadMXBean;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.assignor.UniformAssignor;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
@@ -101,7 +101,7 @@ class ConsumerGroupScalabilityTest {
               "", null, "c" + i, "/h", 60_000, 60_000, "consumer", protocols, false, false),
           response -> joined[0]++,
           1,
-          new CoordinatorRecordsAndResponses());
+          new CoordinatorResult());
     }
     assertTrue(
         protocolReads[0] < 20 * LARGE_GROUP_SIZE, "protocol list reads: " + protocolReads[0]);
@@ -111,7 +111,7 @@ class ConsumerGroupScalabilityTest {
   private static final class StableGroupFixture {
     private final ClusterImage cluster;
     private final ConsumerGroup group;
-    private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+    private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
     private final Map<String, Integer> epochs = new HashMap<>();
     private final Map<String, Set<TopicIdPartition>> assignments = new HashMap<>();
     private final List<String> members;
@@ -178,7 +178,7 @@ class ConsumerGroupScalabilityTest {
               null,
               minimal ? null : assignments.getOrDefault(member, Set.of()),
               topic -> true);
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       group.heartbeat(request, response -> onResponse(member, response), nowMs, out);
       applyEffects(out);
     }
@@ -193,14 +193,14 @@ class ConsumerGroupScalabilityTest {
       }
     }
 
-    private void applyEffects(CoordinatorRecordsAndResponses out) {
+    private void applyEffects(CoordinatorResult out) {
       out.responses().forEach(Runnable::run);
       appends.addAll(out.appends());
     }
 
     private void completeAppends() {
       while (!appends.isEmpty()) {
-        CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+        CoordinatorResult next = new CoordinatorResult();
         appends.remove().whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
         applyEffects(next);
       }
@@ -230,7 +230,7 @@ class ConsumerGroupScalabilityTest {
     }
 
     private void leave(String member) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       group.heartbeat(
           new ConsumerHeartbeatRequest(
               member, -1, null, null, "c", "/h", -1, null, null, null, null, topic -> true),

@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
@@ -86,7 +86,7 @@ final class ConsumerGroupSimulator {
   /** The compacted log: the last record of each key, in log order. */
   private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
 
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private final List<Runnable> pendingResolutions = new ArrayList<>();
   private ClusterImage image = ClusterImage.empty("c");
 
@@ -116,7 +116,7 @@ final class ConsumerGroupSimulator {
     this.injectedBug = injectedBug;
     setPartitionCount("a", 4);
     setPartitionCount("b", 3);
-    this.shard = load(new CoordinatorRecordsAndResponses());
+    this.shard = load(new CoordinatorResult());
   }
 
   /** Restarts the coordinator on a broker that has not yet received topic metadata. */
@@ -146,7 +146,7 @@ final class ConsumerGroupSimulator {
     image = image.apply(delta);
   }
 
-  private GroupCoordinatorShard load(CoordinatorRecordsAndResponses out) {
+  private GroupCoordinatorShard load(CoordinatorResult out) {
     GroupCoordinatorShard fresh = newShard();
     for (CoordinatorRecord record : log.values()) {
       byte[] value = record.value();
@@ -213,11 +213,11 @@ final class ConsumerGroupSimulator {
 
   /** An action on the consumer group. */
   interface GroupAction {
-    void run(ConsumerGroup group, CoordinatorRecordsAndResponses out);
+    void run(ConsumerGroup group, CoordinatorResult out);
   }
 
   void withGroup(GroupAction action, boolean createIfAbsent) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.withGroup(
         GROUP,
         GroupKind.CONSUMER,
@@ -231,8 +231,8 @@ final class ConsumerGroupSimulator {
   }
 
   /** Runs an action directly on the shard, for example a classic protocol request. */
-  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorRecordsAndResponses> action) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+  void withShard(BiConsumer<GroupCoordinatorShard, CoordinatorResult> action) {
+    CoordinatorResult out = new CoordinatorResult();
     action.accept(shard, out);
     applyEffects(out);
   }
@@ -265,13 +265,12 @@ final class ConsumerGroupSimulator {
                 out));
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       if (injectedBug == InjectedConsumerGroupBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
-            new CoordinatorRecordsAndResponses.Append(
-                append.records(), null, (error, atMs, next) -> {}));
+            new CoordinatorResult.Append(append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
       } else {
         appends.add(append);
@@ -279,8 +278,8 @@ final class ConsumerGroupSimulator {
     }
   }
 
-  private void completeAppend(CoordinatorRecordsAndResponses.Append append, ErrorCode error) {
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+  private void completeAppend(CoordinatorResult.Append append, ErrorCode error) {
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(error, nowMs, next);
     applyEffects(next);
   }
@@ -322,7 +321,7 @@ final class ConsumerGroupSimulator {
   }
 
   private void completeNextAppend() {
-    CoordinatorRecordsAndResponses.Append append = appends.poll();
+    CoordinatorResult.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -379,18 +378,18 @@ final class ConsumerGroupSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   void failOver() {
     int stored = random.nextInt(appends.size() + 1);
-    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorResult.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
     inFlight.subList(0, stored).forEach(append -> append.records().forEach(this::store));
-    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
+    CoordinatorResult unloadEffects = new CoordinatorResult();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    for (CoordinatorResult.Append append : inFlight) {
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       next.responses().forEach(Runnable::run);
     }
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard = load(out);
     hasUnacknowledgedOffsets = false;
     applyEffects(out);
@@ -428,7 +427,7 @@ final class ConsumerGroupSimulator {
       return;
     }
     written = false;
-    GroupCoordinatorShard reloaded = load(new CoordinatorRecordsAndResponses());
+    GroupCoordinatorShard reloaded = load(new CoordinatorResult());
     Group current = anyGroup();
     if (current instanceof ConsumerGroup group && group.isConsistentWithLog()) {
       assertEquals(

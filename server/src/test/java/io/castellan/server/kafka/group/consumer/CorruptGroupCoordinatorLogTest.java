@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
@@ -85,8 +85,8 @@ class CorruptGroupCoordinatorLogTest {
 
   /** Sends every kind of request to every group while time advances. */
   private void exercise(GroupCoordinatorShard shard, long startMs) {
-    ArrayDeque<CoordinatorRecordsAndResponses> pendingEffects = new ArrayDeque<>();
-    CoordinatorRecordsAndResponses first = new CoordinatorRecordsAndResponses();
+    ArrayDeque<CoordinatorResult> pendingEffects = new ArrayDeque<>();
+    CoordinatorResult first = new CoordinatorResult();
     shard.onLoaded(0, OpenTransactionRecordKeys.NONE, startMs, first);
     pendingEffects.add(first);
     long nowMs = startMs;
@@ -95,14 +95,14 @@ class CorruptGroupCoordinatorLogTest {
         pendingEffects.add(sendRequests(shard, group, nowMs, round));
       }
       nowMs += 10_000;
-      CoordinatorRecordsAndResponses later = new CoordinatorRecordsAndResponses();
+      CoordinatorResult later = new CoordinatorResult();
       shard.onTime(nowMs, later);
       pendingEffects.add(later);
       while (!pendingEffects.isEmpty()) {
-        CoordinatorRecordsAndResponses out = pendingEffects.remove();
+        CoordinatorResult out = pendingEffects.remove();
         out.responses().forEach(Runnable::run);
-        for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
-          CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+        for (CoordinatorResult.Append append : out.appends()) {
+          CoordinatorResult next = new CoordinatorResult();
           append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
           pendingEffects.add(next);
         }
@@ -110,9 +110,9 @@ class CorruptGroupCoordinatorLogTest {
     }
   }
 
-  private CoordinatorRecordsAndResponses sendRequests(
+  private CoordinatorResult sendRequests(
       GroupCoordinatorShard shard, Group group, long nowMs, int round) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.stateAsString();
     group.subscribedTopics();
     group.retention().retentionStartMs("a", 1);
@@ -146,7 +146,7 @@ class CorruptGroupCoordinatorLogTest {
       String memberId,
       @Nullable ConsumerGroup existingGroup,
       long nowMs,
-      CoordinatorRecordsAndResponses out) {
+      CoordinatorResult out) {
     ConsumerHeartbeatRequest request =
         new ConsumerHeartbeatRequest(
             memberId,

@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
@@ -39,7 +39,7 @@ class ShareGroupCoordinatorTest {
   private static final int PARTITIONS = 4;
 
   private final List<CoordinatorRecord> log = new ArrayList<>();
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> initRequests = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> deleteRequests = new ArrayDeque<>();
   private ClusterImage cluster = cluster();
@@ -88,13 +88,13 @@ class ShareGroupCoordinatorTest {
         shardHandle);
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
   }
 
   private void heartbeat(String memberId, int epoch) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.heartbeat(
         new ShareHeartbeatRequest(
             memberId, epoch, null, "c", "/h", epoch == 0 ? List.of("t") : null),
@@ -105,12 +105,12 @@ class ShareGroupCoordinatorTest {
   }
 
   private void completeAppend(ErrorCode outcome) {
-    CoordinatorRecordsAndResponses.Append append = appends.poll();
+    CoordinatorResult.Append append = appends.poll();
     if (append != null) {
       if (outcome == ErrorCode.NONE) {
         log.addAll(append.records());
       }
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(outcome, nowMs, next);
       applyEffects(next);
     }
@@ -119,7 +119,7 @@ class ShareGroupCoordinatorTest {
   private void completeInitialization() {
     Set<TopicIdPartition> partitions = initRequests.poll();
     if (partitions != null) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       group.onStateInitialized(partitions, nowMs, out);
       applyEffects(out);
     }
@@ -128,7 +128,7 @@ class ShareGroupCoordinatorTest {
   private void advanceTime(int ms) {
     nowMs += ms;
     if (group.wakeAtMs() <= nowMs) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       group.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -221,7 +221,7 @@ class ShareGroupCoordinatorTest {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
     Set<TopicIdPartition> all = initRequests.remove();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.markInitialized(new Uuid(1, 2), "t", Set.of(0), error -> {}, nowMs, out);
     applyEffects(out);
     completeAppend(ErrorCode.NONE);
@@ -304,7 +304,7 @@ class ShareGroupCoordinatorTest {
     completeAppend(ErrorCode.NONE);
     completeInitialization();
     completeAppend(ErrorCode.NONE);
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.onTopicsDeleted(Set.of(new Uuid(1, 2)), nowMs, out);
     applyEffects(out);
     completeAppend(ErrorCode.NONE);
@@ -313,13 +313,13 @@ class ShareGroupCoordinatorTest {
   }
 
   private void prepareDeletion(List<ErrorCode> outcomes) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.prepareDeletion((error, laterMs, next) -> outcomes.add(error), nowMs, out);
     applyEffects(out);
   }
 
   private void completeDeletion(Set<TopicIdPartition> partitions) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.onStateDeleted(partitions, nowMs, out);
     applyEffects(out);
   }

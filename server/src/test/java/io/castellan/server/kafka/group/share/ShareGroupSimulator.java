@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
@@ -53,7 +53,7 @@ final class ShareGroupSimulator {
   /** The compacted log: the last record of each key, in log order. */
   private final Map<Bytes, CoordinatorRecord> log = new LinkedHashMap<>();
 
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private ClusterImage image = ClusterImage.empty("c");
   private int partitionCount;
 
@@ -77,7 +77,7 @@ final class ShareGroupSimulator {
     random = new Random(seed);
     shareCoordinator = new SimulatedShareCoordinator(random);
     addPartition();
-    shard = replayed(new CoordinatorRecordsAndResponses());
+    shard = replayed(new CoordinatorResult());
   }
 
   /** Adds a partition to the topic. */
@@ -137,7 +137,7 @@ final class ShareGroupSimulator {
   }
 
   /** Returns a new coordinator loaded from the log. */
-  private GroupCoordinatorShard replayed(CoordinatorRecordsAndResponses out) {
+  private GroupCoordinatorShard replayed(CoordinatorResult out) {
     RecordingStateClient stateClient = new RecordingStateClient();
     MemberHeartbeatConfig heartbeatConfig = new MemberHeartbeatConfig(SESSION_MS, HEARTBEAT_MS);
     ShareGroupContext context =
@@ -166,11 +166,11 @@ final class ShareGroupSimulator {
 
   /** An action on the share group. */
   interface GroupAction {
-    void run(ShareGroup group, CoordinatorRecordsAndResponses out);
+    void run(ShareGroup group, CoordinatorResult out);
   }
 
   void withGroup(GroupAction action, boolean createIfAbsent) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.withGroup(
         GROUP,
         GroupKind.SHARE,
@@ -185,7 +185,7 @@ final class ShareGroupSimulator {
 
   /** Deletes the group, as a DeleteGroups request does. */
   void delete(Consumer<ErrorCode> callback) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     deleting = true;
     shard.deleteGroup(
         GROUP,
@@ -198,7 +198,7 @@ final class ShareGroupSimulator {
     applyEffects(out);
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     appends.addAll(out.appends());
     out.responses().forEach(Runnable::run);
   }
@@ -219,7 +219,7 @@ final class ShareGroupSimulator {
       failOver();
     }
     if (shard.wakeAtMs() <= nowMs) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       shard.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -227,7 +227,7 @@ final class ShareGroupSimulator {
   }
 
   private void completeNextAppend() {
-    CoordinatorRecordsAndResponses.Append append = appends.poll();
+    CoordinatorResult.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -243,12 +243,12 @@ final class ShareGroupSimulator {
     }
     logMayDiverge =
         outcome == ErrorCode.REQUEST_TIMED_OUT || (logMayDiverge && outcome != ErrorCode.NONE);
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
 
-  private void store(CoordinatorRecordsAndResponses.Append append) {
+  private void store(CoordinatorResult.Append append) {
     for (CoordinatorRecord record : append.records()) {
       Bytes key = Bytes.wrap(record.key());
       log.remove(key);
@@ -261,21 +261,21 @@ final class ShareGroupSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   private void failOver() {
     int stored = random.nextInt(appends.size() + 1);
-    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorResult.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
     inFlight.subList(0, stored).forEach(this::store);
-    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
+    CoordinatorResult unloadEffects = new CoordinatorResult();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    for (CoordinatorResult.Append append : inFlight) {
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       next.responses().forEach(Runnable::run);
     }
     logMayDiverge = false;
     deleting = false;
     shareCoordinator.onFailOver();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard = replayed(out);
     applyEffects(out);
   }
@@ -300,7 +300,7 @@ final class ShareGroupSimulator {
   /** Checks that replaying the log yields the coordinator's current state. */
   private void checkReplay() {
     if (appends.isEmpty() && !logMayDiverge && !corrupted) {
-      assertEquals(tables(shard), tables(replayed(new CoordinatorRecordsAndResponses())));
+      assertEquals(tables(shard), tables(replayed(new CoordinatorResult())));
     }
   }
 

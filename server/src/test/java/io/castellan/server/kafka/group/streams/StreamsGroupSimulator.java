@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -51,7 +51,7 @@ final class StreamsGroupSimulator {
   /** The compacted log: the last record of each key. */
   private final Map<String, CoordinatorRecord> log = new LinkedHashMap<>();
 
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
 
   /**
    * Whether the log may contain records that were written even though their append was reported as
@@ -124,20 +124,19 @@ final class StreamsGroupSimulator {
   // ---- requests ----
 
   void send(Request request, Consumer<StreamsHeartbeatResult> callback) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.heartbeat(
         new StreamsHeartbeatRequest(request, "client", "/127.0.0.1", 1), callback, nowMs, out);
     applyEffects(out);
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       if (respondBeforeCommit) {
         appends.add(
-            new CoordinatorRecordsAndResponses.Append(
-                append.records(), null, (error, atMs, next) -> {}));
-        CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+            new CoordinatorResult.Append(append.records(), null, (error, atMs, next) -> {}));
+        CoordinatorResult next = new CoordinatorResult();
         append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
         applyEffects(next);
       } else {
@@ -151,7 +150,7 @@ final class StreamsGroupSimulator {
   void advanceTime(long millis) {
     nowMs += millis;
     if (group.wakeAtMs() <= nowMs) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       group.onTime(nowMs, out);
       applyEffects(out);
     }
@@ -165,7 +164,7 @@ final class StreamsGroupSimulator {
   }
 
   void commitAppend() {
-    CoordinatorRecordsAndResponses.Append append = appends.poll();
+    CoordinatorResult.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -178,36 +177,34 @@ final class StreamsGroupSimulator {
     }
     logMayDiverge =
         outcome == ErrorCode.REQUEST_TIMED_OUT || (logMayDiverge && outcome != ErrorCode.NONE);
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
 
   /** Fails the next append without writing it. */
   void failNextAppend() {
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    CoordinatorResult next = new CoordinatorResult();
     appends.remove().whenCommitted().onCommitted(ErrorCode.NOT_ENOUGH_REPLICAS, nowMs, next);
     applyEffects(next);
   }
 
   /** Writes the next append but reports a timeout. */
   void timeOutNextAppend() {
-    CoordinatorRecordsAndResponses.Append append = appends.remove();
+    CoordinatorResult.Append append = appends.remove();
     write(append);
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(ErrorCode.REQUEST_TIMED_OUT, nowMs, next);
     applyEffects(next);
   }
 
   /** Writes the group's tombstones and returns whether the log is then empty. */
   boolean writeTombstones() {
-    write(
-        new CoordinatorRecordsAndResponses.Append(
-            group.tombstones(), null, (error, atMs, next) -> {}));
+    write(new CoordinatorResult.Append(group.tombstones(), null, (error, atMs, next) -> {}));
     return log.isEmpty();
   }
 
-  private void write(CoordinatorRecordsAndResponses.Append append) {
+  private void write(CoordinatorResult.Append append) {
     unchecked = true;
     for (CoordinatorRecord record : append.records()) {
       String key = Arrays.toString(record.key());
@@ -227,22 +224,22 @@ final class StreamsGroupSimulator {
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
   void failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
-    CoordinatorRecordsAndResponses closeEffects = new CoordinatorRecordsAndResponses();
+    CoordinatorResult closeEffects = new CoordinatorResult();
     group.close(ErrorCode.NOT_COORDINATOR, nowMs, closeEffects);
     closeEffects.responses().forEach(Runnable::run);
-    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorResult.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
+    for (CoordinatorResult.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       next.responses().forEach(Runnable::run);
     }
     logMayDiverge = false;
     group = replayed();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     group.onLoaded(nowMs, out);
     applyEffects(out);
   }

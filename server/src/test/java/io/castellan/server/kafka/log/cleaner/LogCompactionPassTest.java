@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.server.kafka.log.CompactedSegmentReplacement;
+import io.castellan.server.kafka.log.CompactedSegmentSwap;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogReadResult;
@@ -47,13 +47,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LogCompactionPassTest {
-  private static final LogCleanerThreadResources.Limits LIMITS =
-      new LogCleanerThreadResources.Limits(1 << 20, 0.9, 1000);
+  private static final LogCleanerBuffers.Limits LIMITS =
+      new LogCleanerBuffers.Limits(1 << 20, 0.9, 1000);
   private static final long DAY_MS = 86_400_000;
 
   private final Path root;
-  private final LogCleanerThreadResources resources =
-      new LogCleanerThreadResources(LIMITS, bytes -> {}, () -> false);
+  private final LogCleanerBuffers resources =
+      new LogCleanerBuffers(LIMITS, bytes -> {}, () -> false);
   private long nowMs = PartitionLogFixture.NOW;
 
   LogCompactionPassTest(@TempDir Path root) {
@@ -176,7 +176,7 @@ class LogCompactionPassTest {
       try (LogCompactionPass compaction =
           LogCompactionPass.begin(test.log, test.config, range, resources, nowMs)) {
         assertEquals(3, openFiles.count());
-        CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentSwap cleaned = compaction.cleanNext(test.log.lastRecords());
         assertTrue(test.log.replaceSegments(cleaned, nowMs));
         test.log.advanceLogStartOffset(5, nowMs);
         test.deletions.deleteDue(Long.MAX_VALUE);
@@ -381,9 +381,9 @@ class LogCompactionPassTest {
 
   @Test
   void nextPassResumesWhereOffsetMapFilledUp() throws Exception {
-    LogCleanerThreadResources small =
-        new LogCleanerThreadResources(
-            new LogCleanerThreadResources.Limits(10 * OffsetMap.ENTRY_BYTES, 0.9, 1000),
+    LogCleanerBuffers small =
+        new LogCleanerBuffers(
+            new LogCleanerBuffers.Limits(10 * OffsetMap.ENTRY_BYTES, 0.9, 1000),
             n -> {},
             () -> false);
     try (PartitionLogFixture test = create("segment.bytes", "400")) {
@@ -425,7 +425,7 @@ class LogCompactionPassTest {
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompactionPass compaction =
           LogCompactionPass.begin(test.log, test.config, range, resources, nowMs)) {
-        CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentSwap cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.truncateTo(1, nowMs);
         put(test, "c", "1");
         test.log.roll(nowMs);
@@ -455,7 +455,7 @@ class LogCompactionPassTest {
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       try (LogCompactionPass compaction =
           LogCompactionPass.begin(test.log, test.config, range, resources, nowMs)) {
-        CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
+        CompactedSegmentSwap cleaned = compaction.cleanNext(test.log.lastRecords());
         test.log.advanceLogStartOffset(2, nowMs);
         assertFalse(test.log.replaceSegments(cleaned, nowMs));
         cleaned.discard();
@@ -490,7 +490,7 @@ class LogCompactionPassTest {
                 range,
                 resources,
                 nowMs)) {
-          CompactedSegmentReplacement cleaned = compaction.cleanNext(test.log.lastRecords());
+          CompactedSegmentSwap cleaned = compaction.cleanNext(test.log.lastRecords());
           assertEquals(8, renames(cleaned).size());
           renames(cleaned).subList(0, completedRenames).forEach(Runnable::run);
           cleaned.segment().release();
@@ -510,7 +510,7 @@ class LogCompactionPassTest {
   }
 
   /** Returns the file operations of a segment swap, in order. */
-  private static List<Runnable> renames(CompactedSegmentReplacement cleaned) {
+  private static List<Runnable> renames(CompactedSegmentSwap cleaned) {
     List<Runnable> renames = new ArrayList<>();
     renames.add(() -> cleaned.segment().renameTo(SegmentFiles.SWAP));
     for (LogSegment source : cleaned.sources()) {
@@ -602,8 +602,7 @@ class LogCompactionPassTest {
       put(test, "a", "1", "a", "2");
       test.log.roll(nowMs);
       List<String> files = test.files();
-      LogCleanerThreadResources stopping =
-          new LogCleanerThreadResources(LIMITS, n -> {}, () -> true);
+      LogCleanerBuffers stopping = new LogCleanerBuffers(LIMITS, n -> {}, () -> true);
       CleanableRange range = CleanableRange.of(test.log.view(), test.config, nowMs);
       assertThrows(
           LogCleaningAbortedException.class,

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.share.partition.InjectedSharePartitionBug;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
@@ -34,7 +34,7 @@ public final class ShareCoordinatorSimulator {
   private long nowMs;
   private long logStart;
   private final List<CoordinatorRecord> log = new ArrayList<>();
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
 
   /**
    * The share partitions for which an append was reported to the coordinator as failed, although
@@ -67,17 +67,17 @@ public final class ShareCoordinatorSimulator {
   /** A request or event that the simulator applies to the share coordinator. */
   public interface ShardAction {
     /** Applies this action, such as a request or a timer event, to the share coordinator shard. */
-    void run(ShareCoordinatorShard shard, long nowMs, CoordinatorRecordsAndResponses out);
+    void run(ShareCoordinatorShard shard, long nowMs, CoordinatorResult out);
   }
 
   /** Runs an action on the coordinator and applies its effects. */
   public void submit(ShardAction action) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     action.run(shard, nowMs, out);
     applyEffects(out);
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
   }
@@ -102,7 +102,7 @@ public final class ShareCoordinatorSimulator {
   }
 
   private void commitAppend() {
-    CoordinatorRecordsAndResponses.Append append = appends.poll();
+    CoordinatorResult.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -120,12 +120,12 @@ public final class ShareCoordinatorSimulator {
         }
       }
     }
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
 
-  private void write(CoordinatorRecordsAndResponses.Append append) {
+  private void write(CoordinatorResult.Append append) {
     log.addAll(append.records());
     append.records().forEach(record -> replay(record, replayOnlyShard));
     logChanged = true;
@@ -170,16 +170,16 @@ public final class ShareCoordinatorSimulator {
    */
   private void failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
-    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
+    CoordinatorResult unloadEffects = new CoordinatorResult();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorResult.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
+    for (CoordinatorResult.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(ErrorCode.NOT_LEADER_OR_FOLLOWER, nowMs, next);
       applyEffects(next);
     }
@@ -189,7 +189,7 @@ public final class ShareCoordinatorSimulator {
     divergentKeys.clear();
     shard = replayed();
     logChanged = true;
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
   }
@@ -223,7 +223,7 @@ public final class ShareCoordinatorSimulator {
 
   private static String stateOf(ShareCoordinatorShard shard, SharePartitionKey key) {
     StringBuilder text = new StringBuilder(shard.summary(key).toString());
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.read(key, -1, (error, state) -> text.append(error).append(state), 0, out);
     out.responses().forEach(Runnable::run);
     return text.toString();
@@ -232,7 +232,7 @@ public final class ShareCoordinatorSimulator {
   /** Returns the state that the share coordinator has stored for a share partition, or null. */
   public @Nullable PersistedSharePartitionState stored(SharePartitionKey key) {
     PersistedSharePartitionState[] found = new PersistedSharePartitionState[1];
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.read(key, -1, (error, state) -> found[0] = state, nowMs, out);
     out.responses().forEach(Runnable::run);
     return found[0];

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -79,9 +79,9 @@ class CorruptTransactionStateTopicTest {
    */
   private void exercise(TransactionCoordinatorShard shard) {
     sent.clear();
-    ArrayDeque<CoordinatorRecordsAndResponses> pendingEffects = new ArrayDeque<>();
+    ArrayDeque<CoordinatorResult> pendingEffects = new ArrayDeque<>();
     long nowMs = 1_000_000;
-    CoordinatorRecordsAndResponses first = new CoordinatorRecordsAndResponses();
+    CoordinatorResult first = new CoordinatorResult();
     shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, first);
     pendingEffects.add(first);
     for (int round = 0; round < 20; round++) {
@@ -91,20 +91,20 @@ class CorruptTransactionStateTopicTest {
       for (TxnMarkers markers : List.copyOf(sent)) {
         Map<TopicPartition, TxnMarkerOutcome> outcomes = new HashMap<>();
         markers.partitions().forEach(p -> outcomes.put(p, TxnMarkerOutcome.DONE));
-        CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+        CoordinatorResult out = new CoordinatorResult();
         shard.onMarkers(markers, outcomes, nowMs, out);
         pendingEffects.add(out);
       }
       sent.clear();
       nowMs += 10_000;
-      CoordinatorRecordsAndResponses later = new CoordinatorRecordsAndResponses();
+      CoordinatorResult later = new CoordinatorResult();
       shard.onTime(nowMs, later);
       pendingEffects.add(later);
       while (!pendingEffects.isEmpty()) {
-        CoordinatorRecordsAndResponses out = pendingEffects.remove();
+        CoordinatorResult out = pendingEffects.remove();
         out.responses().forEach(Runnable::run);
-        for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
-          CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+        for (CoordinatorResult.Append append : out.appends()) {
+          CoordinatorResult next = new CoordinatorResult();
           append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
           pendingEffects.add(next);
         }
@@ -112,9 +112,9 @@ class CorruptTransactionStateTopicTest {
     }
   }
 
-  private static CoordinatorRecordsAndResponses sendRequest(
+  private static CoordinatorResult sendRequest(
       TransactionCoordinatorShard shard, TransactionMetadata transaction, long nowMs, int round) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     TransactionalProducerIdentity producer =
         new TransactionalProducerIdentity(
             transaction.id(), transaction.clientProducerId(), transaction.clientProducerEpoch());

@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.network.LoggerCapture;
 import java.nio.ByteBuffer;
@@ -40,11 +40,11 @@ class TransactionCoordinatorShardTest {
   private long nowMs = 1_000_000;
   private long nextProducerId = 70;
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       lastRecord = append.records().get(0);
-      CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+      CoordinatorResult next = new CoordinatorResult();
       append.whenCommitted().onCommitted(ErrorCode.NONE, nowMs, next);
       applyEffects(next);
     }
@@ -72,7 +72,7 @@ class TransactionCoordinatorShardTest {
 
   private ProducerIdAndEpochResult init(InitProducerIdParams request) {
     AtomicReference<ProducerIdAndEpochResult> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.initProducerId(request, response::set, nowMs, out);
     applyEffects(out);
     return Objects.requireNonNull(response.get());
@@ -84,7 +84,7 @@ class TransactionCoordinatorShardTest {
 
   private ErrorCode addPartition(long producerId, int epoch, boolean bumpsEpoch) {
     AtomicReference<ErrorCode> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     TransactionalProducerIdentity producer =
         new TransactionalProducerIdentity("x", producerId, (short) epoch);
     shard.addPartitions(producer, List.of(T0), bumpsEpoch, response::set, nowMs, out);
@@ -104,7 +104,7 @@ class TransactionCoordinatorShardTest {
 
   private ProducerIdAndEpochResult end(EndTxnParams request) {
     AtomicReference<ProducerIdAndEpochResult> response = new AtomicReference<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.endTransaction(request, response::set, nowMs, out);
     applyEffects(out);
     return Objects.requireNonNull(response.get());
@@ -118,7 +118,7 @@ class TransactionCoordinatorShardTest {
 
   private void writeMarkers() {
     for (TxnMarkers markers : List.copyOf(sent)) {
-      CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+      CoordinatorResult out = new CoordinatorResult();
       shard.onMarkers(markers, Map.of(T0, TxnMarkerOutcome.DONE), nowMs, out);
       applyEffects(out);
     }
@@ -127,7 +127,7 @@ class TransactionCoordinatorShardTest {
 
   private void advanceTime(long ms) {
     nowMs += ms;
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.onTime(nowMs, out);
     applyEffects(out);
   }
@@ -190,11 +190,11 @@ class TransactionCoordinatorShardTest {
   void initProducerIdForExpiringTransactionalIdWaitsUntilTombstoneIsWritten() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     nowMs += 60_000;
-    CoordinatorRecordsAndResponses tombstoneWrite = new CoordinatorRecordsAndResponses();
+    CoordinatorResult tombstoneWrite = new CoordinatorResult();
     shard.onTime(nowMs, tombstoneWrite);
 
     List<String> responses = new ArrayList<>();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.initProducerId(
         new InitProducerIdParams("x", 3_000, -1, NO_EPOCH, 71),
         result -> responses.add(text(result)),
@@ -320,7 +320,7 @@ class TransactionCoordinatorShardTest {
     for (int i = 0; i < 10_000; i++) {
       all.add(new TopicPartition("topic-" + i / 1000, i % 1000));
     }
-    CoordinatorRecordsAndResponses added = new CoordinatorRecordsAndResponses();
+    CoordinatorResult added = new CoordinatorResult();
     List<ErrorCode> response = new ArrayList<>();
     TransactionalProducerIdentity producer = new TransactionalProducerIdentity("x", 70, (short) 0);
     shard.addPartitions(producer, all, false, response::add, nowMs, added);
@@ -339,13 +339,13 @@ class TransactionCoordinatorShardTest {
             outcomes.put(
                 partition,
                 partition.partition() == 7 ? TxnMarkerOutcome.RETRY : TxnMarkerOutcome.DONE));
-    CoordinatorRecordsAndResponses firstAttempt = new CoordinatorRecordsAndResponses();
+    CoordinatorResult firstAttempt = new CoordinatorResult();
     shard.onMarkers(sent.remove(0), outcomes, nowMs, firstAttempt);
     applyEffects(firstAttempt);
     advanceTime(100);
     assertEquals(10, sent.get(0).partitions().size(), "only the failed partitions are retried");
     outcomes.replaceAll((partition, outcome) -> TxnMarkerOutcome.DONE);
-    CoordinatorRecordsAndResponses retry = new CoordinatorRecordsAndResponses();
+    CoordinatorResult retry = new CoordinatorResult();
     shard.onMarkers(sent.remove(0), outcomes, nowMs, retry);
     applyEffects(retry);
     assertEquals(
@@ -363,7 +363,7 @@ class TransactionCoordinatorShardTest {
         ByteBuffer.wrap(record.key()),
         ByteBuffer.wrap(Objects.requireNonNull(record.value())),
         nowMs);
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     shard.onLoaded(1, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
   }

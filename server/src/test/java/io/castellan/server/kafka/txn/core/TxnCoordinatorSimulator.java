@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordsAndResponses;
+import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.OpenTransactionRecordKeys;
 import io.castellan.server.kafka.group.SimulatedOffsetCoordinator;
 import java.nio.ByteBuffer;
@@ -43,7 +43,7 @@ final class TxnCoordinatorSimulator {
   /** The compacted log: the last record of each transactional id. */
   private final Map<String, CoordinatorRecord> log = new TreeMap<>();
 
-  private final ArrayDeque<CoordinatorRecordsAndResponses.Append> appends = new ArrayDeque<>();
+  private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private final List<TxnMarkers> markers = new ArrayList<>();
 
   /**
@@ -96,7 +96,7 @@ final class TxnCoordinatorSimulator {
           GROUP,
           new TopicPartition(value, 0),
           1,
-          new CoordinatorRecordsAndResponses.Producer(producerId, epoch),
+          new CoordinatorResult.Producer(producerId, epoch),
           outcome -> {});
     }
 
@@ -142,11 +142,11 @@ final class TxnCoordinatorSimulator {
 
   /** A request or event that the simulator applies to the transaction coordinator. */
   interface ShardAction {
-    void run(TransactionCoordinatorShard shard, long nowMs, CoordinatorRecordsAndResponses out);
+    void run(TransactionCoordinatorShard shard, long nowMs, CoordinatorResult out);
   }
 
   void submit(ShardAction request) {
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     request.run(shard, nowMs, out);
     applyEffects(out);
   }
@@ -177,13 +177,12 @@ final class TxnCoordinatorSimulator {
     return nextProducerId++;
   }
 
-  private void applyEffects(CoordinatorRecordsAndResponses out) {
+  private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
-    for (CoordinatorRecordsAndResponses.Append append : out.appends()) {
+    for (CoordinatorResult.Append append : out.appends()) {
       if (injectedBug == InjectedTxnCoordinatorBug.RESPOND_BEFORE_COMMIT) {
         appends.add(
-            new CoordinatorRecordsAndResponses.Append(
-                append.records(), null, (error, atMs, next) -> {}));
+            new CoordinatorResult.Append(append.records(), null, (error, atMs, next) -> {}));
         completeAppend(append, ErrorCode.NONE);
       } else {
         appends.add(append);
@@ -191,8 +190,8 @@ final class TxnCoordinatorSimulator {
     }
   }
 
-  private void completeAppend(CoordinatorRecordsAndResponses.Append append, ErrorCode outcome) {
-    CoordinatorRecordsAndResponses next = new CoordinatorRecordsAndResponses();
+  private void completeAppend(CoordinatorResult.Append append, ErrorCode outcome) {
+    CoordinatorResult next = new CoordinatorResult();
     append.whenCommitted().onCommitted(outcome, nowMs, next);
     applyEffects(next);
   }
@@ -224,7 +223,7 @@ final class TxnCoordinatorSimulator {
   }
 
   private void commitAppend() {
-    CoordinatorRecordsAndResponses.Append append = appends.poll();
+    CoordinatorResult.Append append = appends.poll();
     if (append == null) {
       return;
     }
@@ -244,11 +243,11 @@ final class TxnCoordinatorSimulator {
     completeAppend(append, outcome);
   }
 
-  private void write(CoordinatorRecordsAndResponses.Append append) {
+  private void write(CoordinatorResult.Append append) {
     append.records().forEach(record -> log.put(idOf(record), record));
   }
 
-  private static Set<String> idsOf(CoordinatorRecordsAndResponses.Append append) {
+  private static Set<String> idsOf(CoordinatorResult.Append append) {
     return append.records().stream().map(TxnCoordinatorSimulator::idOf).collect(Collectors.toSet());
   }
 
@@ -263,12 +262,12 @@ final class TxnCoordinatorSimulator {
    */
   private TransactionCoordinatorShard failOver() {
     int arrived = appends.isEmpty() ? 0 : random.nextInt(appends.size() + 1);
-    CoordinatorRecordsAndResponses unloadEffects = new CoordinatorRecordsAndResponses();
+    CoordinatorResult unloadEffects = new CoordinatorResult();
     shard.onUnloaded(nowMs, unloadEffects);
     unloadEffects.responses().forEach(Runnable::run);
-    List<CoordinatorRecordsAndResponses.Append> inFlight = new ArrayList<>(appends);
+    List<CoordinatorResult.Append> inFlight = new ArrayList<>(appends);
     appends.clear();
-    for (CoordinatorRecordsAndResponses.Append append : inFlight) {
+    for (CoordinatorResult.Append append : inFlight) {
       if (arrived-- > 0) {
         write(append);
       }
@@ -279,7 +278,7 @@ final class TxnCoordinatorSimulator {
     }
     divergentIds.clear();
     TransactionCoordinatorShard fresh = replayed();
-    CoordinatorRecordsAndResponses out = new CoordinatorRecordsAndResponses();
+    CoordinatorResult out = new CoordinatorResult();
     fresh.onLoaded(++coordinatorEpoch, OpenTransactionRecordKeys.NONE, nowMs, out);
     applyEffects(out);
     return fresh;

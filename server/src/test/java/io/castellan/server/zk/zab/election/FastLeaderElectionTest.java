@@ -159,7 +159,7 @@ class FastLeaderElectionTest {
                 3, new ElectionMessage(PeerState.FOLLOWING, 2, 0, 1, 4, 2, "config"))),
         sent);
     assertEquals(
-        FastLeaderElectionOutput.NONE,
+        FastLeaderElectionStepResult.NONE,
         election.onMessage(
             3, new ElectionMessage(PeerState.LEADING, 3, 0, 7, 4, 2, ""), NOW_MS + 300));
   }

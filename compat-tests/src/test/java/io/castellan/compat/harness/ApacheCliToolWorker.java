@@ -1,0 +1,73 @@
+package io.castellan.compat.harness;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.File;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.net.MalformedURLException;
+import java.net.URL;
+import java.nio.file.Path;
+import java.security.Permission;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Properties;
+
+/**
+ * The main class of a JVM that runs Apache tools on request, one at a time.
+ *
+ * <p>It reads {@link CliToolRunRequest}s from standard input and writes {@link CliToolResult}s to
+ * standard output. Its only argument is the release's class path.
+ */
+final class ApacheCliToolWorker {
+  private ApacheCliToolWorker() {}
+
+  /** Runs tools until standard input is closed. */
+  public static void main(String[] args) throws IOException {
+    DataInputStream requests = new DataInputStream(System.in);
+    DataOutputStream responses = new DataOutputStream(System.out);
+    URL[] jars = urls(args[0]);
+    PrintStream out = CliToolOutputRouter.install(System.err);
+    trapExit();
+    Properties properties = (Properties) System.getProperties().clone();
+    while (requests.read() == CliToolRunRequest.REQUEST_MARKER) {
+      CliToolRunRequest request = CliToolRunRequest.read(requests);
+      InProcessCliToolInvocation invocation = new InProcessCliToolInvocation(request, jars);
+      CliToolResult run = invocation.run();
+      out.flush();
+      System.setProperties((Properties) properties.clone());
+      run.write(responses);
+      responses.flush();
+    }
+    Runtime.getRuntime().halt(0);
+  }
+
+  private static URL[] urls(String classPath) throws MalformedURLException {
+    List<URL> urls = new ArrayList<>();
+    for (String element : classPath.split(File.pathSeparator, -1)) {
+      urls.add(Path.of(element).toUri().toURL());
+    }
+    return urls.toArray(URL[]::new);
+  }
+
+  // The security manager is deprecated for removal, and is unavailable from JDK 24.
+  @SuppressWarnings("removal")
+  private static void trapExit() {
+    System.setSecurityManager(
+        new SecurityManager() {
+          @Override
+          public void checkExit(int status) {
+            InProcessCliToolInvocation invocation = InProcessCliToolInvocation.current();
+            if (invocation != null) {
+              invocation.exit(status);
+            }
+          }
+
+          @Override
+          public void checkPermission(Permission permission) {}
+
+          @Override
+          public void checkPermission(Permission permission, Object context) {}
+        });
+  }
+}

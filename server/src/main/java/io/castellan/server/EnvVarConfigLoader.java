@@ -1,0 +1,141 @@
+package io.castellan.server;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.SYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.castellan.server.config.BrokerProperties;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.env.EnvironmentConfig;
+import io.castellan.server.config.env.OriginTrackedProperties;
+import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.logging.LoggerLevelManager;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+
+/** Loads the config for {@code --from-env}, with errors and warnings that name the variables. */
+final class EnvVarConfigLoader {
+  private final EnvironmentConfig variables;
+  private final ServerConfig config;
+
+  /**
+   * Translates the environment variables into a server config and validates it, including the files
+   * and directories that it names. Installs the JAAS config, but writes no files.
+   *
+   * @throws ConfigException with a one-line message that names the variable
+   */
+  EnvVarConfigLoader(
+      List<String> overrides,
+      Map<String, String> environment,
+      Map<String, String> systemProperties,
+      Path root) {
+    this.variables = EnvironmentConfig.read(environment, overrides, systemProperties, root);
+    variables.setup().installJaas();
+    try {
+      this.config = validate(environment);
+    } catch (ConfigException e) {
+      throw new ConfigException(variables.withVariableNames(String.valueOf(e.getMessage())));
+    }
+  }
+
+  /**
+   * Loads the config from the environment, looking for mounted volumes under the real file system
+   * root.
+   */
+  static EnvVarConfigLoader load(
+      CommandLine commandLine,
+      Map<String, String> environment,
+      Map<String, String> systemProperties) {
+    try {
+      return new EnvVarConfigLoader(
+          commandLine.overrides(), environment, systemProperties, Path.of("/"));
+    } catch (ConfigException e) {
+      // Escape the error message, because it may quote a config value that contains line breaks.
+      throw new ConfigException(LogMessageEscaper.escape(String.valueOf(e.getMessage())));
+    }
+  }
+
+  private ServerConfig validate(Map<String, String> environment) {
+    List<String> warnings = new ArrayList<>(variables.warnings());
+    OriginTrackedProperties zooKeeperKeys = variables.zooKeeper();
+    OriginTrackedProperties brokerKeys = variables.broker();
+    ZooCfg zooKeeper = null;
+    if (zooKeeperKeys != null) {
+      zooKeeper =
+          ZooCfg.of(zooKeeperKeys.values(), variables.setup().systemProperties(), variables.myId());
+      addWarnings(warnings, zooKeeper.report());
+    }
+    ServerConfig servers = new ServerConfig(zooKeeper, null, null, List.of());
+    if (brokerKeys != null) {
+      servers = servers.withKafka(BrokerProperties.of(brokerKeys.values()), environment);
+      addWarnings(warnings, servers.kafkaReport());
+    }
+    warnings.addAll(ConfigChecker.check(servers));
+    return servers.withWarnings(warnings);
+  }
+
+  private void addWarnings(List<String> warnings, KeyReport report) {
+    warnings.addAll(report.warnings());
+    report.unknown().forEach(line -> warnings.add(variables.withSources(line)));
+    report.withoutEffectLines().forEach(line -> warnings.add(variables.withSources(line)));
+  }
+
+  ServerConfig config() {
+    return config;
+  }
+
+  /** Returns the effective config without secrets, as one line per key. */
+  List<String> describe() {
+    List<String> lines = new ArrayList<>();
+    describe("ZooKeeper", variables.zooKeeper(), lines);
+    describe("Kafka", variables.broker(), lines);
+    return lines;
+  }
+
+  private static void describe(
+      String server, @Nullable OriginTrackedProperties keys, List<String> lines) {
+    if (keys != null) {
+      keys.describe().forEach(line -> lines.add(server + ": " + line));
+    }
+  }
+
+  /**
+   * Logs the config, sets the log level and creates files such as myid. The main class always logs
+   * at INFO, because scripts wait for its startup messages.
+   */
+  void prepareStart(Logger log) throws StartException {
+    describe()
+        .forEach(line -> log.info("Effective config from the environment variables, for {}", line));
+    writeFiles();
+    String level = variables.logLevel();
+    if (level != null && System.getProperty("castellan.log.level") == null) {
+      LoggerLevelManager.set(LoggerLevelManager.ROOT, level);
+      LoggerLevelManager.set(Castellan.class.getName(), "INFO");
+    }
+  }
+
+  /** Creates the files that the config needs in the data directories, such as myid. */
+  void writeFiles() throws StartException {
+    try {
+      for (Map.Entry<Path, String> entry : variables.setup().files().entrySet()) {
+        Path file = entry.getKey().toAbsolutePath();
+        DurableFileOps.createDirectory(file.resolveSibling(""));
+        Files.writeString(file, entry.getValue(), CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
+        DurableFileOps.fsyncParent(file);
+      }
+    } catch (IOException | StorageException e) {
+      throw new StartException(e);
+    }
+  }
+}

@@ -1,0 +1,69 @@
+package io.castellan.server.console.client;
+
+import io.castellan.zk.protocol.data.Acl;
+import io.castellan.zk.protocol.data.Id;
+import io.netty.util.NetUtil;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prevents a console user from gaining access through an {@code ip} ACL entry that matches only the
+ * console's address.
+ *
+ * <p>ZooKeeper sees the console's address instead of the user's, possibly after NAT, so any {@code
+ * ip} entry might match. If an {@code ip} entry grants the permission, this guard therefore
+ * requires an entry that matches the user. ZooKeeper still makes its own check afterwards.
+ *
+ * @param clientAddress the address of the browser or API client; null if it is not known
+ */
+record IpAclBypassGuard(
+    @Nullable String clientAddress, @Nullable ZooKeeperCredentials credentials) {
+  private static final String IP_SCHEME = "ip";
+
+  /**
+   * Returns whether the browser or API client connects over loopback, which means that it runs on
+   * the console's machine.
+   */
+  boolean isClientLocal() {
+    InetAddress address =
+        clientAddress == null ? null : NetUtil.createInetAddressFromIpAddressString(clientAddress);
+    return address != null && address.isLoopbackAddress();
+  }
+
+  /**
+   * Returns whether the console may forward a user's request for a znode with this ACL. Returns
+   * false if an {@code ip} entry grants the permission but no entry matches the user.
+   *
+   * @param permissions a bit mask of permissions, any one of which allows the request
+   */
+  boolean allows(List<Acl> acl, int permissions) {
+    List<Id> granted =
+        acl.stream().filter(entry -> (entry.perms() & permissions) != 0).map(Acl::id).toList();
+    return granted.stream().noneMatch(id -> id.scheme().equals(IP_SCHEME))
+        || granted.stream().anyMatch(this::matchesUser);
+  }
+
+  private boolean matchesUser(Id id) {
+    if (id.scheme().equals(IP_SCHEME)) {
+      return clientAddress != null && isInRange(clientAddress, id.id());
+    }
+    return id.equals(Id.ANYONE) || (credentials != null && credentials.matches(id));
+  }
+
+  /** Returns whether an address matches {@code address} or {@code address/bits}. */
+  private static boolean isInRange(String address, String range) {
+    String[] parts = range.split("/", 2);
+    byte[] client = NetUtil.createByteArrayFromIpAddressString(address);
+    byte[] network = NetUtil.createByteArrayFromIpAddressString(parts[0]);
+    if (client == null
+        || network == null
+        || client.length != network.length
+        || (parts.length == 2 && !parts[1].matches("\\d{1,3}"))) {
+      return false;
+    }
+    int hostBits = parts.length == 2 ? client.length * Byte.SIZE - Integer.parseInt(parts[1]) : 0;
+    return new BigInteger(1, client).xor(new BigInteger(1, network)).bitLength() <= hostBits;
+  }
+}

@@ -1,0 +1,80 @@
+package io.castellan.server.console.health;
+
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PreparedKafkaRequest;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.health.BrokerHealth.LogDir;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Checks that each broker responds at its advertised address, by sending DescribeLogDirs with an
+ * empty topic list. That request is cheap and also reports disk usage. Even an error response shows
+ * that the broker is reachable.
+ */
+final class BrokerReachabilityProbe {
+  /**
+   * The timeout for probing a broker. It is longer than the connect timeout, so that a failed
+   * connection is reported with its own, more precise error message.
+   */
+  static final int TIMEOUT_SECONDS = 4;
+
+  private BrokerReachabilityProbe() {}
+
+  /**
+   * Probes the registered brokers in parallel. The result also lists unregistered brokers that have
+   * replicas, as down.
+   */
+  static List<BrokerHealth> probeAll(KafkaClusterClient kafka, Metadata.Response metadata) {
+    PreparedKafkaRequest<?, List<LogDir>> call =
+        PreparedKafkaRequest.of(
+                new DescribeLogDirs.Request(List.of()), DescribeLogDirs.Response.class)
+            .map(
+                response ->
+                    response.results().stream().map(BrokerReachabilityProbe::logDir).toList());
+    Map<Integer, CompletableFuture<List<LogDir>>> pending = new HashMap<>();
+    for (Metadata.Response.Broker broker : metadata.brokers()) {
+      pending.put(broker.nodeId(), withTimeout(kafka.sendAsync(broker.nodeId(), call)));
+    }
+    Map<Integer, List<LogDir>> logDirs = new HashMap<>();
+    Map<Integer, String> failures = new HashMap<>();
+    pending.forEach(
+        (brokerId, result) -> {
+          try {
+            logDirs.put(brokerId, KafkaClusterClient.await(result));
+          } catch (ConsoleException e) {
+            failures.put(brokerId, e.getMessage());
+          }
+        });
+    return BrokerHealth.of(metadata, logDirs, failures);
+  }
+
+  /**
+   * Adds a short timeout to a broker request, so that an unresponsive broker delays the console
+   * only briefly. The Kafka client's own timeout is much longer.
+   */
+  static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> request) {
+    CompletableFuture<T> limited = request.copy().orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    return limited.exceptionallyCompose(
+        failure ->
+            request.isDone()
+                ? request
+                : CompletableFuture.failedFuture(
+                    ConsoleException.unavailable(
+                        "The broker did not respond within " + TIMEOUT_SECONDS + " s.")));
+  }
+
+  private static LogDir logDir(DescribeLogDirs.Response.Result result) {
+    boolean hasSizes = result.totalBytes() >= 0 && result.usableBytes() >= 0;
+    return new LogDir(
+        result.logDir(),
+        result.errorCode() == 0,
+        hasSizes ? result.totalBytes() : null,
+        hasSizes ? result.usableBytes() : null);
+  }
+}

@@ -1,0 +1,88 @@
+package io.castellan.server.kafka.handler.fetch;
+
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Creates the payloads of a fetch response whose records were read from disk rather than the page
+ * cache. Owned by the lane that reads them.
+ *
+ * <p>If no caught-up consumer shares the event loop, the following log data is prefetched while the
+ * response is in flight. This keeps the disk busy while the client processes the response.
+ *
+ * <p>Otherwise {@link CatchUpFetchThrottler} rate-limits the response, to protect the latency of
+ * the caught-up consumers. Prefetching is then disabled: it costs CPU time, which could get the
+ * whole process throttled under a CPU quota.
+ */
+final class DiskFetchPayloadFactory implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(DiskFetchPayloadFactory.class);
+
+  /**
+   * The size up to which a partition's fetched records are sent at once, without rate limiting.
+   * Sending so few bytes is faster than queuing them in the rate limiter.
+   */
+  private static final int MIN_PACED_BYTES = 16 * 1024;
+
+  private final @Nullable Executor scheduler;
+  private final boolean readsAhead;
+  private final List<LogSegmentSlice> retained = new ArrayList<>();
+
+  private DiskFetchPayloadFactory(@Nullable Executor scheduler, boolean readsAhead) {
+    this.scheduler = scheduler;
+    this.readsAhead = readsAhead;
+  }
+
+  /**
+   * Creates a factory for the payloads of a fetch that reads old data from disk. Must be called on
+   * the connection's event loop.
+   *
+   * <p>If that event loop also serves caught-up consumers, the response is rate-limited to protect
+   * their latency. Otherwise the log data that follows the fetched records is prefetched into the
+   * page cache.
+   *
+   * @param forFollower whether the fetch is from a follower. Followers are never rate-limited here,
+   *     because producers wait for replication and the replication quota already applies.
+   */
+  static DiskFetchPayloadFactory create(CatchUpFetchThrottler scheduler, boolean forFollower) {
+    boolean paced = scheduler.isThrottling();
+    return new DiskFetchPayloadFactory(paced && !forFollower ? scheduler : null, !paced);
+  }
+
+  /** Wraps a slice that was just read from disk in a payload, which takes ownership of it. */
+  RecordsPayload toPayload(LogSegmentSlice slice) {
+    if (readsAhead) {
+      retained.add(slice.retainedSubSlice(0, slice.sizeInBytes()));
+    }
+    return scheduler != null && slice.sizeInBytes() > MIN_PACED_BYTES
+        ? ChunkedLogSliceStream.paced(slice, scheduler)
+        : new ZeroCopyFetchRecords(slice);
+  }
+
+  /**
+   * Reads ahead: loads the log data that follows each fetched slice into the page cache. Blocks on
+   * disk I/O.
+   */
+  void readAhead() {
+    for (LogSegmentSlice slice : retained) {
+      try {
+        slice.readAhead();
+      } catch (IOException | RuntimeException e) {
+        // A failed read-ahead can be ignored: the fetch that needs this data will hit the same
+        // error and report it.
+        log.debug("Read-ahead failed afterSlice={} reason={}", slice, e.toString());
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    retained.forEach(LogSegmentSlice::release);
+  }
+}
