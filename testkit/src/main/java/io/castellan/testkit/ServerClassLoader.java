@@ -1,6 +1,7 @@
 package io.castellan.testkit;
 
 import io.castellan.testkit.internal.ServerHandle;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -84,6 +85,11 @@ final class ServerClassLoader extends ClassLoader {
         || (sharesSlf4j && name.startsWith("org.slf4j."))) {
       return getParent().loadClass(name);
     }
+    // Where Netty finds Flight Recorder, it registers its buffer events in the application's JVM,
+    // which takes about 0.1 s. An application that wants those events sets Netty's property.
+    if (name.equals("jdk.jfr.FlightRecorder") && !Boolean.getBoolean("io.netty.jfr.enabled")) {
+      throw new ClassNotFoundException(name);
+    }
     if (name.startsWith("java.")) {
       return getPlatformClassLoader().loadClass(name);
     }
@@ -95,25 +101,38 @@ final class ServerClassLoader extends ClassLoader {
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    try (InputStream in = open(fileOf(name))) {
-      if (in == null) {
+    try {
+      byte[] bytes = read(fileOf(name));
+      if (bytes == null) {
         return getPlatformClassLoader().loadClass(name);
       }
-      byte[] bytes = in.readAllBytes();
       return defineClass(name, bytes, 0, bytes.length, getClass().getProtectionDomain());
     } catch (IOException e) {
       throw new ClassNotFoundException(name, e);
     }
   }
 
-  /** Opens one of the server's files. Returns null if it does not exist or belongs to the JDK. */
-  private @Nullable InputStream open(String name) throws IOException {
+  /** Reads one of the server's files. Returns null if it does not exist or belongs to the JDK. */
+  private byte @Nullable [] read(String name) throws IOException {
     if (jar != null) {
       JarEntry entry = jar.getJarEntry(directory + name);
-      return entry == null ? null : jar.getInputStream(entry);
+      if (entry == null) {
+        return null;
+      }
+      // readAllBytes would allocate 8 KiB or more for each of some thousand small classes.
+      byte[] bytes = new byte[Math.toIntExact(entry.getSize())];
+      try (DataInputStream in = new DataInputStream(jar.getInputStream(entry))) {
+        in.readFully(bytes);
+      }
+      return bytes;
     }
     URL file = getResource(name);
-    return file == null || file.getProtocol().equals("jrt") ? null : file.openStream();
+    if (file == null || file.getProtocol().equals("jrt")) {
+      return null;
+    }
+    try (InputStream in = file.openStream()) {
+      return in.readAllBytes();
+    }
   }
 
   private static @Nullable JarFile jarOf(URL file) {

@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.List;
 import java.util.Map;
+import jdk.jfr.EventType;
+import jdk.jfr.FlightRecorder;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.Config;
 import org.apache.kafka.common.config.ConfigResource;
@@ -36,6 +38,16 @@ class PackagedJarIT {
     castellan.node(1).restart();
 
     assertEquals(codecs, KafkaTestClients.receive(servers, "orders", codecs.size()));
+  }
+
+  @Test
+  void serverRegistersNoFlightRecorderEvents() {
+    assertEquals(
+        List.of(),
+        FlightRecorder.getFlightRecorder().getEventTypes().stream()
+            .map(EventType::getName)
+            .filter(name -> name.startsWith("io.netty."))
+            .toList());
   }
 
   @Test
