@@ -5,7 +5,9 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.kafka.admin.AutoTopicCreationManager;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -77,6 +79,19 @@ public final class EmbeddedServer {
         .topicAdmin()
         .createTopic(name, topic.replicas(), topic.config(), written::complete);
     return written;
+  }
+
+  /**
+   * Starts creating {@code __consumer_offsets}, as the first FindCoordinator request would.
+   *
+   * @return false if it cannot be created, for example with too few brokers; the reason is logged
+   */
+  public boolean createOffsetsTopic() {
+    var lifecycle = requireNonNull(node.broker(), "The broker is not running").lifecycle();
+    AutoTopicCreationManager autoCreation =
+        new AutoTopicCreationManager(
+            lifecycle.metadataCache(), lifecycle.zkStores(), requireNonNull(brokerConfig));
+    return autoCreation.create(TopicNames.CONSUMER_OFFSETS) == ErrorCode.LEADER_NOT_AVAILABLE;
   }
 
   /** Returns the fatal failure that is stopping or has stopped the node, or null. */

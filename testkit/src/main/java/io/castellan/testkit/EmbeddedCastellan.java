@@ -43,6 +43,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 60;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final int DEFAULT_REPLICATION_FACTOR = 3;
+  private static final String OFFSETS_TOPIC = "__consumer_offsets";
 
   /**
    * How many times the start is attempted, because another process may take a chosen port before
@@ -162,6 +163,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    awaitLeaders(name, running);
+  }
+
+  private void awaitLeaders(String name, Set<Integer> running) {
     await(
         "the partitions of topic " + name + " to have leaders",
         () ->
@@ -200,7 +205,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
       EmbeddedCastellan cluster = new EmbeddedCastellan(!spec.brokerOverrides().isEmpty());
       try {
         cluster.startNodes(spec);
-        topics.forEach(cluster::createTopic);
+        cluster.createInitialTopics(topics);
         return cluster;
       } catch (RuntimeException | Error e) {
         try {
@@ -212,6 +217,23 @@ public final class EmbeddedCastellan implements AutoCloseable {
           throw e;
         }
       }
+    }
+  }
+
+  /**
+   * Creates the builder's topics, and with them the offsets topic: a consumer that finds it missing
+   * waits for {@code retry.backoff.ms}. A cluster creates it on first use, so that its replicas are
+   * on nodes that are running then.
+   */
+  private synchronized void createInitialTopics(Map<String, Integer> topics) {
+    boolean createsOffsetsTopic =
+        nodes.size() == 1
+            && !topics.isEmpty()
+            && !topics.containsKey(OFFSETS_TOPIC)
+            && requireNonNull(node(1).startedServer()).createOffsetsTopic();
+    topics.forEach(this::createTopic);
+    if (createsOffsetsTopic) {
+      awaitLeaders(OFFSETS_TOPIC, runningIds());
     }
   }
 

@@ -40,6 +40,30 @@ class EmbeddedCastellanTest {
   }
 
   @Test
+  void offsetsTopicIsCreatedWithTheBuildersTopics() throws Exception {
+    try (EmbeddedCastellan castellan =
+            EmbeddedCastellan.builder()
+                .brokerConfig("offsets.topic.num.partitions", "2")
+                .topic("orders", 1)
+                .start();
+        Admin admin = KafkaTestClients.admin(castellan.bootstrapServers())) {
+      var topics = admin.describeTopics(List.of("__consumer_offsets")).allTopicNames().get();
+      assertEquals(2, topics.values().iterator().next().partitions().size());
+    }
+  }
+
+  @Test
+  void nodeStartsEvenIfTheOffsetsTopicNeedsMoreBrokers() throws Exception {
+    try (EmbeddedCastellan castellan =
+        EmbeddedCastellan.builder()
+            .brokerConfig("offsets.topic.replication.factor", "3")
+            .topic("orders", 1)
+            .start()) {
+      KafkaTestClients.send(castellan.bootstrapServers(), "orders", "one");
+    }
+  }
+
+  @Test
   void embeddedNodeKeepsRecordsAfterCleanStopAndAfterKill() throws Exception {
     try (EmbeddedCastellan castellan = EmbeddedCastellan.builder().topic("orders", 1).start()) {
       EmbeddedNode node = castellan.node(1);

@@ -95,6 +95,11 @@ public final class ClassLoaderIsolatedServer implements ServerHandle {
   }
 
   @Override
+  public boolean createOffsetsTopic() {
+    return Objects.requireNonNull(server, "The node has not started").createOffsetsTopic();
+  }
+
+  @Override
   public @Nullable Throwable failure() {
     EmbeddedServer started = server;
     return started == null ? null : started.failure();

@@ -29,6 +29,13 @@ public interface ServerHandle {
   Future<?> createTopic(
       String name, int partitions, int replicationFactor, Map<String, String> config);
 
+  /**
+   * Asks the controller to create {@code __consumer_offsets}.
+   *
+   * @return false if the broker's config does not allow it, which the broker logs
+   */
+  boolean createOffsetsTopic();
+
   /** Returns the fatal failure that has stopped the node, or null. */
   @Nullable Throwable failure();
 
