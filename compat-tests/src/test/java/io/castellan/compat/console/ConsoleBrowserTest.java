@@ -289,7 +289,7 @@ class ConsoleBrowserTest {
   }
 
   @Test
-  void aclUserAndQuotaAreCreatedAndDeleted() throws Exception {
+  void accessControlPagesCreateAclAndScramUserAndQuota() throws Exception {
     open("/access").type("Principal", "User:carol");
     browser
         .type("Resource name", "orders")
