@@ -233,7 +233,7 @@ class ConsoleBrowserTest {
         .expectElement("figure canvas");
 
     browser.click("Reset offsets").select("Reset to", "The current offset").type("Shift by", "-20");
-    browser.click("Preview").expect("Repeats 20");
+    browser.click("Preview").expect("Back by 20");
     assertEquals(70, committed("audit/eu", "orders"));
 
     browser
