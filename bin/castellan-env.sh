@@ -239,7 +239,7 @@ archive_is_due() {
 }
 
 # Sets castellan_jar, castellan_resolver_lib, castellan_version, castellan_archive and castellan_cache, its directory. Builds only where there
-# is no build: a server that comes back at night must neither wait for Maven nor become another release, because somebody has fetched
+# is no build: a restart must not wait for Maven, and must not switch to another release just because the checkout has
 # newer sources.
 find_build() {
   local name
