@@ -45,7 +45,7 @@ public final class CheckpointFile {
 
   /** Atomically and durably replaces the file's contents with the given text. */
   public void write(String text) {
-    write(StandardCharsets.UTF_8.encode(text));
+    write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
   }
 
   /** Atomically and durably replaces the file's contents with the given bytes. */

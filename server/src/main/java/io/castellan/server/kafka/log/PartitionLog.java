@@ -72,6 +72,7 @@ public final class PartitionLog {
   private final JitteredSegmentRollTime rollAge;
   private final long checkpointedHighWatermark;
   private PartitionLogEventListener owner = PartitionLogEventListener.NONE;
+  private @Nullable Runnable nextChangeListener;
   private boolean staged;
 
   /**
@@ -165,6 +166,27 @@ public final class PartitionLog {
   /** Sets the partition that owns the log. */
   public void setOwner(PartitionLogEventListener partition) {
     owner = partition;
+  }
+
+  /**
+   * Sets a listener that runs once, at the next change of the log's offsets, segments or recovery
+   * point. It must not call back into the log.
+   *
+   * @param listener replaces the previous listener; null removes it
+   */
+  public void setNextChangeListener(@Nullable Runnable listener) {
+    nextChangeListener = listener;
+  }
+
+  /**
+   * Returns true if earlier changes still need periodic maintenance: a check for deleted files, an
+   * fsync of closed segments, a CRC check, or a write of the list of transaction indexes.
+   */
+  public boolean hasPendingMaintenance() {
+    return hasUncheckedAppends()
+        || flusher.recoveryPoint() < segments.active().baseOffset()
+        || pendingVerification() != null
+        || txnIndexes.hasWriteFailed();
   }
 
   /**
@@ -662,6 +684,7 @@ public final class PartitionLog {
    */
   public void repair() {
     commitIfStaged();
+    notifyChangeListener();
     if (Files.notExists(directory)
         || Arrays.stream(segments.array())
             .anyMatch(
@@ -866,6 +889,7 @@ public final class PartitionLog {
   /** Fsyncs everything that has been appended. May block for a long time. */
   public void flush() {
     prepareForChange();
+    notifyChangeListener();
     long startNanos = System.nanoTime();
     flusher.flush(segments.array(), offsets.logEndOffset);
     owner.onFlushed(System.nanoTime() - startNanos);
@@ -958,7 +982,16 @@ public final class PartitionLog {
     }
   }
 
+  private void notifyChangeListener() {
+    Runnable listener = nextChangeListener;
+    if (listener != null) {
+      nextChangeListener = null;
+      listener.run();
+    }
+  }
+
   private void publish() {
+    notifyChangeListener();
     view =
         new LogView(
             offsets, segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);

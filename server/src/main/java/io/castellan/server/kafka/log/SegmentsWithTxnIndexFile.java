@@ -25,6 +25,7 @@ final class SegmentsWithTxnIndexFile {
 
   private final Path file;
   private Set<String> listed;
+  private boolean writeFailed;
 
   private SegmentsWithTxnIndexFile(Path file, Set<String> listed) {
     this.file = file;
@@ -62,6 +63,7 @@ final class SegmentsWithTxnIndexFile {
         current.add(Long.toString(segment.baseOffset()));
       }
     }
+    writeFailed = false;
     if (current.equals(listed)) {
       return;
     }
@@ -73,7 +75,13 @@ final class SegmentsWithTxnIndexFile {
       }
       listed = current;
     } catch (IOException e) {
+      writeFailed = true;
       log.debug("Failed to write the list of transaction indexes; will retry file={}", file, e);
     }
+  }
+
+  /** Returns true if the last {@link #update} could not write the file and must be repeated. */
+  boolean hasWriteFailed() {
+    return writeFailed;
   }
 }

@@ -5,9 +5,8 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
-import java.util.HashSet;
+import java.util.Collections;
 import java.util.List;
-import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -33,13 +32,13 @@ final class LogDirCheckpointWriter {
    * The offsets last written to the high watermark checkpoint file, or null to force the next
    * write.
    */
-  private @Nullable Set<LogCheckpointOffsets> writtenHighWatermarks;
+  private @Nullable List<LogCheckpointOffsets> writtenHighWatermarks;
 
   /**
    * The offsets last written to the checkpoint files other than the high watermark checkpoint, or
    * null to force the next write.
    */
-  private @Nullable Set<LogCheckpointOffsets> writtenOffsets;
+  private @Nullable List<LogCheckpointOffsets> writtenOffsets;
 
   /** The callers waiting for the next write of the checkpoints. */
   private final List<RefreshRequest> pendingRequests = new ArrayList<>();
@@ -153,16 +152,20 @@ final class LogDirCheckpointWriter {
   }
 
   /** Skips the write if nothing has changed, so that an idle broker does no disk writes. */
-  private boolean writeHighWatermarks(Set<LogCheckpointOffsets> logOffsets) {
-    return logOffsets.equals(writtenHighWatermarks)
-        || write(
-            () -> {
-              directory.checkpoints().writeHighWatermarks(logOffsets);
-              writtenHighWatermarks = logOffsets;
-            });
+  private boolean writeHighWatermarks(List<LogCheckpointOffsets> logOffsets) {
+    if (logOffsets.equals(writtenHighWatermarks)) {
+      // Keep the newer instances, which the next comparison finds equal by identity.
+      writtenHighWatermarks = logOffsets;
+      return true;
+    }
+    return write(
+        () -> {
+          directory.checkpoints().writeHighWatermarks(logOffsets);
+          writtenHighWatermarks = logOffsets;
+        });
   }
 
-  private boolean writeOffsets(Set<LogCheckpointOffsets> logOffsets) {
+  private boolean writeOffsets(List<LogCheckpointOffsets> logOffsets) {
     boolean current =
         logOffsets.equals(writtenOffsets)
             || write(
@@ -173,7 +176,7 @@ final class LogDirCheckpointWriter {
     return current && writeCleanerCheckpoint(logOffsets);
   }
 
-  private boolean writeCleanerCheckpoint(Set<LogCheckpointOffsets> logOffsets) {
+  private boolean writeCleanerCheckpoint(List<LogCheckpointOffsets> logOffsets) {
     return write(() -> directory.checkpoints().writeCleanerOffsets(logOffsets));
   }
 
@@ -199,19 +202,21 @@ final class LogDirCheckpointWriter {
    * collections complete in the order in which they started and a checkpoint is never overwritten
    * with older offsets.
    */
-  private void collectOffsets(Consumer<Set<LogCheckpointOffsets>> onCollected) {
+  private void collectOffsets(Consumer<List<LogCheckpointOffsets>> onCollected) {
     List<StorageLane> owners = logManager.storageOf(directory).usedStorageLanes();
     if (owners.isEmpty()) {
-      onCollected.accept(Set.of());
+      onCollected.accept(List.of());
       return;
     }
     // Counts the storage lanes that have not reported their offsets yet. Only the lane that writes
     // checkpoints updates the count, so it needs no synchronization.
     int[] remaining = {owners.size()};
-    // This set of log offsets needs no synchronization. Only the lane that writes checkpoints
-    // updates it.
-    Set<LogCheckpointOffsets> logOffsets = new HashSet<>();
+    // The offsets are joined in the order of the lanes, whichever lane reports first, so that
+    // unchanged offsets yield an equal list.
+    List<List<LogCheckpointOffsets>> offsetsByLane =
+        new ArrayList<>(Collections.nCopies(owners.size(), List.of()));
     for (StorageLane owner : owners) {
+      int index = owners.indexOf(owner);
       owner
           .lane()
           .execute(
@@ -219,8 +224,10 @@ final class LogDirCheckpointWriter {
                 List<LogCheckpointOffsets> laneOffsets = owner.checkpointOffsets();
                 lane.execute(
                     () -> {
-                      logOffsets.addAll(laneOffsets);
+                      offsetsByLane.set(index, laneOffsets);
                       if (--remaining[0] == 0) {
+                        List<LogCheckpointOffsets> logOffsets = new ArrayList<>();
+                        offsetsByLane.forEach(logOffsets::addAll);
                         onCollected.accept(logOffsets);
                       }
                     });

@@ -21,7 +21,8 @@ import org.slf4j.event.Level;
 /**
  * Schedules periodic log maintenance: retention, flushing closed segments, checkpoints, producer
  * expiration, ISR shrinking and file deletion. Owned by its own lane, which only triggers the work.
- * Work that touches a log runs on that log's storage lane.
+ * Work that touches a log runs on that log's storage lane. The frequent tasks visit only the logs
+ * that have changed; see {@link LogActivityTracker}.
  */
 public final class LogMaintenanceScheduler {
 
@@ -235,9 +236,12 @@ public final class LogMaintenanceScheduler {
           .executeOnLaneThread(
               () -> {
                 int remaining = maxFiles;
-                for (StorageLane.HostedPartition entry : owner.all()) {
-                  if (entry.partition().log().hasUncheckedAppends() && remaining-- > 0) {
-                    entry.partition().runMaintenance(PartitionLog::checkAppendedFile);
+                for (Partition partition : owner.activity().activePartitions()) {
+                  if (partition.log().hasUncheckedAppends()) {
+                    partition.runMaintenance(PartitionLog::checkAppendedFile);
+                    if (--remaining == 0) {
+                      return;
+                    }
                   }
                 }
               });
@@ -329,24 +333,20 @@ public final class LogMaintenanceScheduler {
   /** Fsyncs closed segments on the flush lanes, so that appends do not wait for it. */
   private void flushClosedSegments() {
     for (StorageLane owner : responsiveLanes()) {
-      owner
-          .lane()
-          .execute(
-              () -> {
-                for (StorageLane.HostedPartition entry : owner.all()) {
-                  entry
-                      .partition()
-                      .runMaintenance(
-                          log -> {
-                            SegmentFlushTask task = log.pendingFlush();
-                            if (task != null) {
-                              flushLanes
-                                  .getOrDefault(entry.directory(), lane)
-                                  .execute(() -> flush(entry.partition(), log, task));
-                            }
-                          });
-                }
-              });
+      owner.lane().execute(() -> flushClosedSegments(owner));
+    }
+  }
+
+  private void flushClosedSegments(StorageLane owner) {
+    Lane flushLane = flushLanes.getOrDefault(owner.directory(), lane);
+    for (Partition partition : owner.activity().activePartitions()) {
+      partition.runMaintenance(
+          log -> {
+            SegmentFlushTask task = log.pendingFlush();
+            if (task != null) {
+              flushLane.execute(() -> flush(partition, log, task));
+            }
+          });
     }
   }
 
@@ -357,7 +357,8 @@ public final class LogMaintenanceScheduler {
     for (StorageLane owner : responsiveLanes()) {
       owner
           .lane()
-          .execute(() -> writeSomeRecoveryMarks(owner, List.copyOf(owner.all()).iterator()));
+          .execute(
+              () -> writeSomeRecoveryMarks(owner, owner.activity().activePartitions().iterator()));
     }
   }
 
@@ -365,11 +366,10 @@ public final class LogMaintenanceScheduler {
    * Saves, for each remaining log, the position from which crash recovery resumes. Each lane task
    * handles only a few logs, so that a lane with thousands of logs does not delay appends.
    */
-  private static void writeSomeRecoveryMarks(
-      StorageLane owner, Iterator<StorageLane.HostedPartition> pending) {
+  private static void writeSomeRecoveryMarks(StorageLane owner, Iterator<Partition> pending) {
     int[] marksWritten = {0};
     while (marksWritten[0] < MARKS_PER_TASK && pending.hasNext()) {
-      Partition partition = pending.next().partition();
+      Partition partition = pending.next();
       if (!owner.hosts(partition)) {
         continue;
       }
@@ -380,6 +380,9 @@ public final class LogMaintenanceScheduler {
               marksWritten[0]++;
             }
           });
+      // A log may become idle only here, because its pending maintenance does not include a
+      // recovery mark that is due.
+      owner.activity().maybeMarkIdle(partition);
     }
     if (pending.hasNext()) {
       // Process the remaining logs after a short delay. This lets the lane's task queue drain, and

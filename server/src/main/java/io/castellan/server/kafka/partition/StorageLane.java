@@ -11,9 +11,9 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
@@ -45,7 +45,8 @@ final class StorageLane {
   private final LogDirectory directory;
   private final FileDeletionQueue deletions = new FileDeletionQueue();
   private final OpenSegmentCache openFiles;
-  private final Map<TopicPartition, HostedPartition> hosted = new HashMap<>();
+  private final Map<TopicPartition, HostedPartition> hosted = new LinkedHashMap<>();
+  private final LogActivityTracker activity = new LogActivityTracker();
 
   /**
    * The last offsets of the partitions that are in a {@link FutureLogPromotion}. Their logs are
@@ -144,6 +145,7 @@ final class StorageLane {
   void put(Partition partition) {
     bindLog(partition.log(), partition);
     hosted.put(partition.topicPartition(), new HostedPartition(directory, partition));
+    activity.add(partition);
   }
 
   /** Registers a log with this lane's open segment cache and its partition's data loss handler. */
@@ -193,7 +195,15 @@ final class StorageLane {
 
   void remove(TopicPartition topicPartition) {
     lane.assertOwner();
-    hosted.remove(topicPartition);
+    HostedPartition removed = hosted.remove(topicPartition);
+    if (removed != null) {
+      activity.remove(removed.partition());
+    }
+  }
+
+  LogActivityTracker activity() {
+    lane.assertOwner();
+    return activity;
   }
 
   /**
@@ -257,10 +267,8 @@ final class StorageLane {
   /** Returns the checkpoint offsets of this lane's logs. */
   List<LogCheckpointOffsets> checkpointOffsets() {
     lane.assertOwner();
-    List<LogCheckpointOffsets> offsets = new ArrayList<>(detached.values());
-    for (HostedPartition entry : hosted.values()) {
-      offsets.add(entry.partition().log().checkpointOffsets());
-    }
+    List<LogCheckpointOffsets> offsets = activity.checkpointOffsets();
+    offsets.addAll(detached.values());
     return offsets;
   }
 
@@ -305,6 +313,7 @@ final class StorageLane {
     lane.assertOwner();
     for (HostedPartition entry : hosted.values()) {
       PartitionLog partitionLog = entry.partition().log();
+      activity.remove(entry.partition());
       try {
         boolean online = !entry.partition().isOffline();
         entry.partition().onStop();

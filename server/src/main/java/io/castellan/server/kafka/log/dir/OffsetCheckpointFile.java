@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * A checkpoint file that stores one offset per partition, as lines of topic, partition and offset.
@@ -32,13 +31,12 @@ public final class OffsetCheckpointFile {
     return offsets;
   }
 
-  /** Durably replaces the checkpoint file with the given offsets. */
+  /** Durably replaces the checkpoint file with the given offsets, in the map's order. */
   public void write(Map<TopicPartition, Long> offsets) {
     List<String> lines = new ArrayList<>(offsets.size());
-    new TreeMap<>(offsets)
-        .forEach(
-            (partition, offset) ->
-                lines.add(partition.topic() + " " + partition.partition() + " " + offset));
+    offsets.forEach(
+        (partition, offset) ->
+            lines.add(partition.topic() + " " + partition.partition() + " " + offset));
     checkpoint.write(CheckpointFileFormat.format(lines));
   }
 }

@@ -12,6 +12,7 @@ import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -179,7 +180,7 @@ public final class OffsetCheckpoints {
 
   /** Durably replaces the recovery point and log start offset checkpoints. */
   public void writeRecoveryPointsAndStartOffsets(Collection<LogCheckpointOffsets> logs) {
-    Map<TopicPartition, Long> points = new HashMap<>();
+    Map<TopicPartition, Long> points = new LinkedHashMap<>(2 * logs.size());
     Map<TopicPartition, Long> starts = new HashMap<>();
     for (LogCheckpointOffsets log : logs) {
       points.put(log.topicPartition(), log.recoveryPoint());
@@ -213,7 +214,7 @@ public final class OffsetCheckpoints {
 
   /** Durably replaces the high watermark checkpoint. */
   public void writeHighWatermarks(Collection<LogCheckpointOffsets> logs) {
-    Map<TopicPartition, Long> offsets = new HashMap<>();
+    Map<TopicPartition, Long> offsets = new LinkedHashMap<>(2 * logs.size());
     for (LogCheckpointOffsets log : logs) {
       offsets.put(log.topicPartition(), log.highWatermark());
     }
