@@ -10,6 +10,7 @@ import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -400,7 +401,9 @@ public final class LogDirectories implements AutoCloseable {
 
   /** Returns the directory of every partition on disk, whether or not its log is open. */
   public Map<TopicPartition, LogDirectory> locations() {
-    return Map.copyOf(locations);
+    // Map.copyOf probes linearly, which takes quadratic time for the consecutive hash codes of the
+    // partitions of large topics.
+    return new HashMap<>(locations);
   }
 
   /** Returns the directory that holds a partition, or null if there is none. */

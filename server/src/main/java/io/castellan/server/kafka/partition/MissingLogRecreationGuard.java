@@ -6,6 +6,7 @@ import io.castellan.server.storage.CheckpointFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -102,6 +103,6 @@ final class MissingLogRecreationGuard {
 
   private static Set<String> read(Path marker) {
     String text = new CheckpointFile(marker).read();
-    return text == null ? Set.of() : Set.copyOf(text.lines().toList());
+    return text == null ? Set.of() : new HashSet<>(text.lines().toList());
   }
 }
