@@ -14,6 +14,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -51,9 +52,9 @@ public final class ActiveControllerOperations {
     return registeredEpoch >= 0 && (epoch == -1 || epoch == registeredEpoch);
   }
 
-  /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */
-  public @Nullable String topicName(Uuid topicId) {
-    return controller().topicName(topicId);
+  /** See {@link ControllerStateMachine#topicNamesById}. */
+  public Map<Uuid, String> topicNamesById(Set<Uuid> topicIds) {
+    return controller().topicNamesById(topicIds);
   }
 
   /**

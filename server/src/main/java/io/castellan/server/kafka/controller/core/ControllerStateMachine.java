@@ -5,6 +5,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.zk.data.TopicZnode;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -57,14 +58,18 @@ public final class ControllerStateMachine {
     return context.topics.containsKey(topic);
   }
 
-  /** Returns the name of the topic with this ID, even if it is not visible to clients, or null. */
-  public @Nullable String topicName(Uuid id) {
+  /**
+   * Returns the names of the topics with these IDs, even if they are not visible to clients.
+   * Unknown IDs are omitted. Each call scans all topics.
+   */
+  public Map<Uuid, String> topicNamesById(Set<Uuid> ids) {
+    Map<Uuid, String> names = new HashMap<>();
     for (ControllerTopicState topic : context.topics.values()) {
-      if (id.equals(topic.id)) {
-        return topic.name;
+      if (topic.id != null && ids.contains(topic.id)) {
+        names.put(topic.id, topic.name);
       }
     }
-    return null;
+    return names;
   }
 
   /** Returns the names of all topics, including those not visible to clients. */

@@ -21,11 +21,13 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles AlterPartition: a partition leader asks the controller to change the ISR (KIP-497).
@@ -78,6 +80,8 @@ public final class AlterPartitionHandler
             request.topics().size(),
             all -> responder.send(new Response(0, ErrorCode.NONE.code(), all)));
     Map<IsrChangeRequest, Consumer<IsrChangeResult>> changes = new LinkedHashMap<>();
+    Map<Uuid, String> names =
+        version < FIRST_WITH_TOPIC_IDS ? Map.of() : topicNames(controller, request);
     for (int i = 0; i < request.topics().size(); i++) {
       AlterPartition.Request.TopicData topic = request.topics().get(i);
       int slot = i;
@@ -87,10 +91,7 @@ public final class AlterPartitionHandler
               all ->
                   topics.set(
                       slot, new Response.TopicData(topic.topicName(), topic.topicId(), all)));
-      String name =
-          version < FIRST_WITH_TOPIC_IDS
-              ? topic.topicName()
-              : topicName(controller, topic.topicId());
+      String name = version < FIRST_WITH_TOPIC_IDS ? topic.topicName() : names.get(topic.topicId());
       for (int j = 0; j < topic.partitions().size(); j++) {
         PartitionData partition = topic.partitions().get(j);
         int resultIndex = j;
@@ -121,15 +122,28 @@ public final class AlterPartitionHandler
   }
 
   /**
-   * Returns the name of the topic with this ID. If the metadata cache lacks the topic, the
+   * Returns the names of the request's topics by ID. If the metadata cache lacks a topic, the
    * controller's state is used, because the cache may lag behind a newly elected controller.
    *
    * <p>An existing topic must never be reported as unknown. After that error, an Apache Kafka
    * leader does not retry AlterPartition until the leader epoch changes.
    */
-  private @Nullable String topicName(ActiveControllerOperations controller, Uuid topicId) {
-    TopicImage topic = metadataCache.image().topic(topicId);
-    return topic == null ? controller.topicName(topicId) : topic.name();
+  private Map<Uuid, String> topicNames(
+      ActiveControllerOperations controller, AlterPartition.Request request) {
+    Map<Uuid, String> names = new HashMap<>();
+    Set<Uuid> uncached = new HashSet<>();
+    for (AlterPartition.Request.TopicData requested : request.topics()) {
+      TopicImage topic = metadataCache.image().topic(requested.topicId());
+      if (topic == null) {
+        uncached.add(requested.topicId());
+      } else {
+        names.put(requested.topicId(), topic.name());
+      }
+    }
+    if (!uncached.isEmpty()) {
+      names.putAll(controller.topicNamesById(uncached));
+    }
+    return names;
   }
 
   private static IsrChangeRequest toIsrChange(

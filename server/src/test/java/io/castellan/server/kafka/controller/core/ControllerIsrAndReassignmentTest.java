@@ -84,7 +84,7 @@ final class ControllerIsrAndReassignmentTest {
         Set.of());
     assertEquals(ErrorCode.NOT_CONTROLLER, isrChangeError(1, 5, 12, 1, 2));
     controller.onTopicWritten("t", 1);
-    assertEquals("t", controller.topicName(ID));
+    assertEquals(Map.of(ID, "t"), controller.topicNamesById(Set.of(ID, new Uuid(404, 404))));
     assertNull(requestIsrChange(1, 5, 12, 1, 2));
   }
 
