@@ -14,6 +14,7 @@ import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.TlsEndOfInputCloser;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.tls.TlsHandshakeListener;
@@ -132,6 +133,9 @@ public final class QuorumChannelSecurityInitializer implements ChannelSecurityIn
   public void onAccepted(Channel channel) {
     if (inboundTls != null) {
       inboundTls.prepare(channel, TlsHandshakeListener.NO_OP);
+      // In a leader election, the server with the lower ID disconnects right after its initial
+      // message. This server must still receive that message, so that it connects back.
+      TlsEndOfInputCloser.install(channel);
     }
     if (serverMechanism != null) {
       channel.pipeline().addLast(new QuorumAuthHandler(serverMechanism, required));
