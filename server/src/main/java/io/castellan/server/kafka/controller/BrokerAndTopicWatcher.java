@@ -189,16 +189,32 @@ final class BrokerAndTopicWatcher {
     reader.childNames(
         TopicDeletionMarkerZnode.PARENT,
         names -> {
-          Set<String> requested = new HashSet<>(names);
-          requested.removeAll(topicsBeingRead);
           deletionListing.onListed(names.size());
-          // The controller discards deletion requests for unknown topics. If a topic is unknown,
-          // first run any postponed listing of the topic znodes, which may find it.
-          if (!requested.stream().allMatch(controller::knowsTopic) && topicListing.flush()) {
-            refreshDeletions();
-            return;
+          Set<String> known = new HashSet<>();
+          for (String name : names) {
+            if (controller.knowsTopic(name)) {
+              known.add(name);
+            } else if (!topicsBeingRead.contains(name)) {
+              onDeleteRequestForUnknownTopic(name);
+            }
           }
-          outputHandler.accept(controller.onDeleteRequests(requested));
+          outputHandler.accept(controller.onDeleteRequests(known));
+        });
+  }
+
+  /**
+   * The controller discards a deletion request for a topic that it does not know. The topic may be
+   * newer than the last listing of the topics, so its znode is checked first.
+   */
+  private void onDeleteRequestForUnknownTopic(String name) {
+    reader.topic(
+        name,
+        topic -> {
+          if (topic == null) {
+            outputHandler.accept(controller.onDeleteRequests(Set.of(name)));
+          } else {
+            readUnknownTopics(Set.of(name));
+          }
         });
   }
 
