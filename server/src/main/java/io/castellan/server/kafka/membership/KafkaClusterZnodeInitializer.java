@@ -6,9 +6,12 @@ import io.castellan.server.kafka.zk.data.ClusterIdZnode;
 import io.castellan.server.kafka.zk.data.KafkaPersistentZkPaths;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
+import java.util.ArrayList;
 import java.util.Iterator;
+import java.util.List;
 import java.util.OptionalInt;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -53,8 +56,7 @@ final class KafkaClusterZnodeInitializer {
     znodes.createChroot(
         error -> {
           if (error == KeeperError.OK) {
-            createPaths(
-                KafkaPersistentZkPaths.ALL.iterator(),
+            createPersistentPaths(
                 () ->
                     findClusterId(
                         clusterId ->
@@ -65,7 +67,33 @@ final class KafkaClusterZnodeInitializer {
         });
   }
 
-  private void createPaths(Iterator<String> paths, Runnable done) {
+  /**
+   * Pipelines the creates, so that they share a round trip and an fsync. Those that fail are
+   * repeated in order, because after a connection loss a child may be sent before its parent.
+   */
+  private void createPersistentPaths(Runnable done) {
+    List<String> missing = new ArrayList<>(KafkaPersistentZkPaths.ALL);
+    znodes.forEach(
+        KafkaPersistentZkPaths.ALL,
+        (path, next) ->
+            znodes.create(
+                path,
+                null,
+                CreateMode.PERSISTENT,
+                result -> {
+                  if (createdOrExists(result)) {
+                    missing.remove(path);
+                  }
+                  next.run();
+                }),
+        () -> createInOrder(missing.iterator(), done));
+  }
+
+  private static boolean createdOrExists(ZkOperationResult<?> result) {
+    return result.isOk() || result.error() == KeeperError.NODE_EXISTS;
+  }
+
+  private void createInOrder(Iterator<String> paths, Runnable done) {
     if (!paths.hasNext()) {
       done.run();
       return;
@@ -76,8 +104,8 @@ final class KafkaClusterZnodeInitializer {
         null,
         CreateMode.PERSISTENT,
         result -> {
-          if (result.isOk() || result.error() == KeeperError.NODE_EXISTS) {
-            createPaths(paths, done);
+          if (createdOrExists(result)) {
+            createInOrder(paths, done);
           } else {
             fail("create " + path, result.error());
           }
@@ -120,7 +148,7 @@ final class KafkaClusterZnodeInitializer {
                 result -> {
                   // Another broker may have created the cluster ID znode first, so read back the
                   // stored ID.
-                  if (result.isOk() || result.error() == KeeperError.NODE_EXISTS) {
+                  if (createdOrExists(result)) {
                     findClusterId(done);
                   } else {
                     fail("create " + ClusterIdZnode.PATH, result.error());
