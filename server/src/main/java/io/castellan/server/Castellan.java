@@ -111,6 +111,8 @@ public final class Castellan {
 
   private static void run(ServerCommandLineOptions commandLine) throws Exception {
     long startNanos = System.nanoTime();
+    runInBackground("preload-jars", StartupPreloader::openClassPathJars);
+    runInBackground("preload-jdk", StartupPreloader::initializeJdk);
     EnvVarConfigLoader fromEnv =
         commandLine.fromEnv()
             ? EnvVarConfigLoader.load(commandLine, System.getenv(), systemProperties())
@@ -130,6 +132,9 @@ public final class Castellan {
     }
     if (fromEnv != null) {
       fromEnv.prepareStart(log);
+    }
+    if (config.broker() != null) {
+      runInBackground("preload-codecs", StartupPreloader::initializeCodecs);
     }
     CompletableFuture<Optional<Node>> started = new CompletableFuture<>();
     AtomicBoolean interrupted = new AtomicBoolean();
@@ -173,6 +178,17 @@ public final class Castellan {
     log.info(
         "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);
     awaitShutdown(log);
+  }
+
+  /** Runs an optional task on its own thread, unless there is no second core to run it. */
+  private static void runInBackground(String threadName, Runnable task) {
+    if (Runtime.getRuntime().availableProcessors() > 1) {
+      Thread thread = new Thread(task, threadName);
+      thread.setDaemon(true);
+      // Startup repeats the failed step when it needs the result, and then reports the failure.
+      thread.setUncaughtExceptionHandler((failed, error) -> {});
+      thread.start();
+    }
   }
 
   /**
