@@ -1,7 +1,7 @@
 # Sourced by every script in bin/: builds Castellan where there is no build, finds Java, and knows the flags that it runs with.
 # Bash only, so that a second start runs as few other programs as possible.
 
-CASTELLAN_HOME=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
+CASTELLAN_HOME=$(cd -P "${BASH_SOURCE[0]%castellan-env.sh}.." && pwd -P)
 castellan_target=$CASTELLAN_HOME/server/target
 castellan_dist=$castellan_target/dist
 
