@@ -322,6 +322,7 @@ ensure_built() {
 
 newest_known_java=25
 rejected_flags=""
+jit_command_flag=-XX:CompileCommandFile=$CASTELLAN_HOME/bin/castellan-jit-commands # not in server_flags, because it may contain spaces
 
 # optional FLAG...: those of these flags that this Java accepts. The server runs without any of them.
 optional() {
@@ -348,7 +349,7 @@ find_rejected_flags() {
   rejected_flags=""
   plain_java -version >/dev/null 2>&1 || return 0
   for flag in $(server_flags) -XX:+UseSerialGC -XX:+UseG1GC -XX:TieredStopAtLevel=1 -XX:SharedArchiveFile=none.jsa -Xshare:auto; do
-    [[ $flag == -D* || $flag == *=dontinline,* ]] || plain_java "$flag" -version >/dev/null 2>&1 || rejected_flags+=" $flag "
+    [[ $flag == -D* ]] || plain_java "$flag" -version >/dev/null 2>&1 || rejected_flags+=" $flag "
   done
   { printf '%s\n' "$rejected_flags" >"$1"; } 2>/dev/null || true
 }
@@ -378,20 +379,8 @@ server_flags() {
   if [ "$java_major" -ge 24 ]; then # Netty loads its native transport and reaches off-heap memory; newer JVMs warn of both
     optional --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
   fi
-  jit_flags
-}
-
-# The JIT compiler would inline these methods, each with a large tree of callees, into every hot caller, and again after each
-# deoptimization. Compiling each of them once saves CPU time during warm-up. The cost of a call is small beside the work they do.
-jit_flags() {
-  local method
-  [[ $rejected_flags != *" -XX:CompileCommand=quiet "* ]] || return 0
-  printf '%s ' -XX:CompileCommand=quiet
-  for method in io.netty.channel.AbstractChannelHandlerContext::{'fireChannelRead*',read,write,flush} \
-    io.netty.buffer.{PoolArena,PoolChunk}::{'allocate*','free*'} io.netty.buffer.PooledByteBuf::deallocate sun.nio.ch.FileChannelImpl::write \
-    'io.castellan.kafka.protocol.schema.InterpretedMessageCodec::*' io.castellan.server.kafka.network.ResponseErrorCounter::count; do
-    printf '%s ' "-XX:CompileCommand=dontinline,$method"
-  done
+  # A JVM with one optimizing compiler thread would postpone most of the request path for tens of thousands of requests.
+  optional -XX:Tier4LoadFeedback=1000
 }
 
 # parse_mib SIZE: sets mib to a size in the JVM's notation, such as 2g, or to nothing if it is not one.
