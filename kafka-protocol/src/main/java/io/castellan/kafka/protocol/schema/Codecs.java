@@ -17,9 +17,10 @@ public final class Codecs {
 
   /**
    * The default number of reads after which a message codec's reader is compiled to method handles.
-   * The same threshold applies separately to its writer.
+   * The same threshold applies separately to its writer. Method handles are slower than reflection
+   * until the JIT compiler has optimized them, which takes about as many calls again.
    */
-  public static final int HOT_AFTER = 500;
+  public static final int HOT_AFTER = 5000;
 
   private final @Nullable Executor compiler;
   private final int hotAfter;

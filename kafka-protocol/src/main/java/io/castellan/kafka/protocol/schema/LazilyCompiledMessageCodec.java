@@ -28,7 +28,7 @@ final class LazilyCompiledMessageCodec<T extends Record> implements Codec<T> {
    * The number of message bytes that count as one extra use of a message codec. A codec is compiled
    * once it has been used often enough, so codecs for large messages are compiled sooner.
    */
-  private static final int BYTES_PER_USE = 1024;
+  private static final int BYTES_PER_USE = 128;
 
   private final Class<T> type;
   private final InterpretedMessageCodec<T> interpreted;
