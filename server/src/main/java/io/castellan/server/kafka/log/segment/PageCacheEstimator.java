@@ -87,6 +87,13 @@ public final class PageCacheEstimator {
   private static final int MINCORE_LOOKAHEAD_BYTES = 8 << 20;
 
   /**
+   * The mincore lookahead for a reader that has reached the end of a cached range before that range
+   * expired. Most of a query's cost is opening and mapping the file, so a fast reader gets fewer,
+   * larger queries.
+   */
+  private static final int FAST_READER_LOOKAHEAD_BYTES = 48 << 20;
+
+  /**
    * The lookahead distance when page cache hits are detected by timing reads. After a hit, one byte
    * this far ahead is read too. If that byte is cached, all bytes in between are assumed to be
    * cached.
@@ -208,7 +215,9 @@ public final class PageCacheEstimator {
     }
     // The range that is remembered as cached may extend past the end of the file, because data
     // appended there will be in the page cache too.
-    long until = (long) position + size + MINCORE_LOOKAHEAD_BYTES;
+    int lookaheadBytes =
+        isInCachedRange(position, 0) ? FAST_READER_LOOKAHEAD_BYTES : MINCORE_LOOKAHEAD_BYTES;
+    long until = (long) position + size + lookaheadBytes;
     if (PageCacheResidencyChecker.isResident(
         path, position, Math.min(until, fileBytes) - position)) {
       addCachedRange(new CachedRange(position, until, nanoTime.getAsLong()));
@@ -231,9 +240,12 @@ public final class PageCacheEstimator {
 
   /** Returns true if a byte range was recently written or found in the page cache. */
   boolean isKnownToBeCached(int position, int size, int fileBytes) {
-    if (isRecentlyWritten(position, fileBytes)) {
-      return true;
-    }
+    return isRecentlyWritten(position, fileBytes)
+        || isInCachedRange(position, size)
+        || DEV_NULL == null;
+  }
+
+  private boolean isInCachedRange(int position, int size) {
     for (CachedRange range : cachedRanges) {
       if (position >= range.from
           && position + size <= range.until
@@ -241,7 +253,7 @@ public final class PageCacheEstimator {
         return true;
       }
     }
-    return DEV_NULL == null;
+    return false;
   }
 
   /** Returns true if a lookup in the segment's offset index will not block on disk. */

@@ -106,4 +106,19 @@ class PageCacheResidencyCheckerTest {
     clock.advanceMs(ttlMs);
     assertFalse(estimator.isCached(file, 0, MIB, FILE_BYTES));
   }
+
+  @Test
+  void readerThatQuicklyReachesEndOfCachedRangeGetsLongerRange() throws IOException {
+    int fileBytes = 32 * MIB;
+    Files.write(file, new byte[fileBytes]);
+    PageCacheEstimator estimator = new PageCacheEstimator(new ManualClock()::nanoTime);
+    try (FileChannel channel = FileChannel.open(file)) {
+      estimator.load(file, channel, 0, MIB, fileBytes);
+    }
+    assertFalse(estimator.isKnownToBeCached(9 * MIB, MIB, fileBytes));
+
+    estimator.isCached(file, 9 * MIB, MIB, fileBytes);
+
+    assertWhileCached(estimator.isKnownToBeCached(31 * MIB, MIB, fileBytes), file, 0, fileBytes);
+  }
 }
