@@ -3,16 +3,20 @@ package io.castellan.server.console.web;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.console.common.WebConsoleException;
+import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,8 +26,17 @@ import org.jspecify.annotations.Nullable;
  * <p>In a query or a form, an empty field counts as absent. A list is sent as a repeated field; a
  * list of numbers may be comma-separated. A map is sent as one field with a {@code key=value} pair
  * on each line. A nested Java record, or a list of them, is sent as one field that holds JSON.
+ *
+ * <p>Jackson's object mapper is used only to parse JSON text. Creating it loads hundreds of
+ * classes, which would delay the first page.
  */
 final class HttpParameterBinder {
+  private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
+
+  /** The value of an omitted parameter, by its type. For other types, it is null. */
+  private static final Map<Class<?>, Object> DEFAULTS =
+      Map.of(boolean.class, false, List.class, List.of(), Map.class, Map.of());
+
   private HttpParameterBinder() {}
 
   /**
@@ -35,8 +48,7 @@ final class HttpParameterBinder {
    * @throws WebConsoleException naming the parameter that is missing or invalid
    */
   static <I extends Record> I bind(Class<I> type, Map<String, List<String>> fields, String json) {
-    JsonNode body =
-        json.isBlank() ? WebConsoleJsonMapper.MAPPER.createObjectNode() : parse("The body", json);
+    JsonNode body = json.isBlank() ? NODES.objectNode() : parse("The body", json);
     if (!(body instanceof ObjectNode values)) {
       throw WebConsoleException.badRequest("The body must be a JSON object.");
     }
@@ -47,24 +59,12 @@ final class HttpParameterBinder {
         values.set(component.getName(), fromText(component, texts));
       }
     }
-    validate("", type, values);
-    try {
-      return WebConsoleJsonMapper.MAPPER.treeToValue(values, type);
-    } catch (JsonProcessingException e) {
-      // The constructor of the Java record that holds the request parameters has rejected a value.
-      throw e.getCause() instanceof WebConsoleException rejection
-          ? rejection
-          : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
-    }
+    return type.cast(toRecord("", type, values));
   }
 
   /** Returns whether the HTTP parameter for this Java record component is required. */
   static boolean isRequired(RecordComponent component) {
-    Class<?> type = component.getType();
-    return !isNullable(component)
-        && type != boolean.class
-        && type != List.class
-        && type != Map.class;
+    return !DEFAULTS.containsKey(component.getType()) && !isNullable(component);
   }
 
   static boolean isNullable(RecordComponent component) {
@@ -83,7 +83,7 @@ final class HttpParameterBinder {
     if (type != List.class) {
       return TextNode.valueOf(texts.get(0));
     }
-    ArrayNode list = WebConsoleJsonMapper.MAPPER.createArrayNode();
+    ArrayNode list = NODES.arrayNode();
     for (String text : texts) {
       Arrays.stream(element == String.class ? new String[] {text} : text.split("[,\\s]+", -1))
           .filter(item -> !item.isEmpty())
@@ -93,7 +93,7 @@ final class HttpParameterBinder {
   }
 
   private static ObjectNode keyValueLines(String name, String text) {
-    ObjectNode map = WebConsoleJsonMapper.MAPPER.createObjectNode();
+    ObjectNode map = NODES.objectNode();
     List<String> lines = text.lines().toList();
     for (int i = 0; i < lines.size(); i++) {
       String line = lines.get(i);
@@ -121,58 +121,99 @@ final class HttpParameterBinder {
     }
   }
 
-  /**
-   * Checks that a JSON value fits the given Java type. For a Java record, also fills in the
-   * defaults of omitted fields.
-   */
-  private static void validate(String name, Type type, JsonNode value) {
+  /** Converts the value of the parameter {@code name} to the given Java type. */
+  private static Object convert(String name, Type type, JsonNode value) {
     if (type instanceof Class<?> plain) {
       if (plain.isRecord()) {
         require(value.isObject(), name, "an object");
-        validateRecord(name.isEmpty() ? "" : name + ".", plain, (ObjectNode) value);
-      } else {
-        require(value.isValueNode() && isConvertible(value, plain), name, expectation(plain));
+        return toRecord(name + ".", plain, value);
       }
-      return;
+      Object scalar =
+          value.isValueNode() && !value.isNull() ? toScalar(plain, value.asText()) : null;
+      require(scalar != null, name, expectation(plain));
+      return Objects.requireNonNull(scalar);
     }
-    boolean isList = ((ParameterizedType) type).getRawType() == List.class;
-    require(isList ? value.isArray() : value.isObject(), name, isList ? "a list" : "an object");
-    for (JsonNode element : value) {
-      validate(name, lastTypeArgument(type), element);
+    Type elementType = lastTypeArgument(type);
+    if (((ParameterizedType) type).getRawType() == List.class) {
+      require(value.isArray(), name, "a list");
+      List<Object> list = new ArrayList<>();
+      for (JsonNode element : value) {
+        list.add(convert(name, elementType, element));
+      }
+      return list;
     }
+    require(value.isObject(), name, "an object");
+    Map<String, Object> map = new LinkedHashMap<>();
+    for (Map.Entry<String, JsonNode> entry : value.properties()) {
+      map.put(entry.getKey(), convert(name, elementType, entry.getValue()));
+    }
+    return map;
   }
 
-  private static void validateRecord(String prefix, Class<?> type, ObjectNode values) {
-    List<String> names =
-        Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
+  private static Object toRecord(String prefix, Class<?> type, JsonNode values) {
+    RecordComponent[] components = type.getRecordComponents();
+    List<String> names = Arrays.stream(components).map(RecordComponent::getName).toList();
     for (Map.Entry<String, JsonNode> field : values.properties()) {
       if (!names.contains(field.getKey())) {
         throw WebConsoleException.badRequest(
             prefix + field.getKey() + " is not a known field. The fields are " + names + ".");
       }
     }
-    for (RecordComponent component : type.getRecordComponents()) {
+    Class<?>[] types = new Class<?>[components.length];
+    @Nullable Object[] arguments = new Object[components.length];
+    for (int i = 0; i < components.length; i++) {
+      RecordComponent component = components[i];
       String name = component.getName();
+      types[i] = component.getType();
       if (values.hasNonNull(name)) {
-        validate(prefix + name, component.getGenericType(), values.get(name));
+        arguments[i] = convert(prefix + name, component.getGenericType(), values.get(name));
       } else if (isRequired(component)) {
         throw WebConsoleException.badRequest(prefix + name + " is required.");
-      } else if (component.getType() == boolean.class) {
-        values.put(name, false);
-      } else if (component.getType() == List.class) {
-        values.putArray(name);
-      } else if (component.getType() == Map.class) {
-        values.putObject(name);
+      } else {
+        arguments[i] = DEFAULTS.get(types[i]);
       }
+    }
+    try {
+      Constructor<?> constructor = type.getDeclaredConstructor(types);
+      constructor.setAccessible(true);
+      return constructor.newInstance(arguments);
+    } catch (ReflectiveOperationException e) {
+      // A record's constructor may reject a value.
+      throw e.getCause() instanceof WebConsoleException rejection
+          ? rejection
+          : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
     }
   }
 
-  private static boolean isConvertible(JsonNode value, Class<?> type) {
-    try {
-      return WebConsoleJsonMapper.MAPPER.treeToValue(value, type) != null;
-    } catch (JsonProcessingException e) {
-      return false;
+  /** Parses a string, number, boolean or enum constant. Returns null if the text is not valid. */
+  private static @Nullable Object toScalar(Class<?> type, String text) {
+    if (type == String.class) {
+      return text;
     }
+    String word = text.strip();
+    try {
+      if (type == short.class || type == Short.class) {
+        return Short.valueOf(word);
+      } else if (type == int.class || type == Integer.class) {
+        return Integer.valueOf(word);
+      } else if (type == long.class || type == Long.class) {
+        return Long.valueOf(word);
+      } else if (type == double.class || type == Double.class) {
+        return Double.valueOf(word);
+      }
+    } catch (NumberFormatException e) {
+      return null;
+    }
+    if (type == boolean.class || type == Boolean.class) {
+      boolean isTrue = word.equalsIgnoreCase("true");
+      return (isTrue || word.equalsIgnoreCase("false")) ? isTrue : null;
+    }
+    for (Enum<?> constant : type.asSubclass(Enum.class).getEnumConstants()) {
+      if (constant.name().equalsIgnoreCase(word)) {
+        return constant;
+      }
+    }
+    return null;
   }
 
   private static String expectation(Class<?> type) {
