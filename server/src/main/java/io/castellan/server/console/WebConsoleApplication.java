@@ -13,12 +13,13 @@ import io.castellan.server.console.overview.OverviewConsoleRoutes;
 import io.castellan.server.console.topics.TopicConsoleRoutes;
 import io.castellan.server.console.web.WebConsoleAuthenticator;
 import io.castellan.server.console.web.WebConsoleRequestDispatcher;
-import io.castellan.server.console.web.WebConsoleRouteTable;
+import io.castellan.server.console.web.WebConsoleRouter;
 import io.castellan.server.console.zookeeper.ZooKeeperConsoleRoutes;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -55,23 +56,24 @@ final class WebConsoleApplication implements AutoCloseable {
       KafkaHostAclChecker hostAclGuard = resources.add(new KafkaHostAclChecker(cluster));
       dispatcher =
           new WebConsoleRequestDispatcher(
-              cluster.config(), port, routes(), authenticator(), hostAclGuard);
+              cluster.config(), port, router(), authenticator(), hostAclGuard);
       history.onConsoleOpened();
     }
     return dispatcher;
   }
 
-  private WebConsoleRouteTable routes() {
-    WebConsoleRouteTable routes = new WebConsoleRouteTable();
-    TopicConsoleRoutes.addTo(routes);
-    OverviewConsoleRoutes.addTo(routes, cluster, history, alerts);
-    RecordBrowserConsoleRoutes.addTo(routes, cluster);
-    ConsumerGroupConsoleRoutes.addTo(routes, cluster);
-    BrokerConsoleRoutes.addTo(routes, cluster);
-    ZooKeeperConsoleRoutes.addTo(routes, cluster);
-    AccessControlConsoleRoutes.addTo(routes, cluster);
-    MetricHistoryConsoleRoutes.addTo(routes, history);
-    return routes;
+  /** The overview and its charts come first, because most visits start there. */
+  private WebConsoleRouter router() {
+    return new WebConsoleRouter(
+        List.of(
+            routes -> OverviewConsoleRoutes.addTo(routes, cluster, history, alerts),
+            routes -> MetricHistoryConsoleRoutes.addTo(routes, history),
+            TopicConsoleRoutes::addTo,
+            routes -> RecordBrowserConsoleRoutes.addTo(routes, cluster),
+            routes -> ConsumerGroupConsoleRoutes.addTo(routes, cluster),
+            routes -> BrokerConsoleRoutes.addTo(routes, cluster),
+            routes -> ZooKeeperConsoleRoutes.addTo(routes, cluster),
+            routes -> AccessControlConsoleRoutes.addTo(routes, cluster)));
   }
 
   private WebConsoleAuthenticator authenticator() {

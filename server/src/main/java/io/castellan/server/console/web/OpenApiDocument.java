@@ -15,7 +15,7 @@ final class OpenApiDocument {
 
   private OpenApiDocument() {}
 
-  static String of(WebConsoleRouteTable routes) {
+  static String of(WebConsoleRouter routes) {
     ObjectNode root = WebConsoleJsonMapper.MAPPER.createObjectNode().put("openapi", "3.1.0");
     root.putObject("info")
         .put("title", "Castellan console API")

@@ -21,7 +21,7 @@ public final class WebConsoleRequestDispatcher {
   private static final String CONFIRMED_FIELD = "_confirmed";
 
   private final ConsoleConfig config;
-  private final WebConsoleRouteTable routes;
+  private final WebConsoleRouter routes;
   private final WebConsoleAuthenticator authenticator;
   private final KafkaHostAclChecker hostAclGuard;
   private final RequestOriginCheck originCheck;
@@ -43,7 +43,7 @@ public final class WebConsoleRequestDispatcher {
   public WebConsoleRequestDispatcher(
       ConsoleConfig config,
       int port,
-      WebConsoleRouteTable routes,
+      WebConsoleRouter routes,
       WebConsoleAuthenticator authenticator,
       KafkaHostAclChecker hostAclGuard) {
     this.config = config;
@@ -130,7 +130,7 @@ public final class WebConsoleRequestDispatcher {
       return WebConsoleHttpResponse.json(200, OpenApiDocument.of(routes));
     }
     checkHostAcls(request, session);
-    WebConsoleRouteTable.Match match =
+    WebConsoleRouter.Match match =
         routes.find(request.method(), request.segments(), request.isApi());
     Map<String, List<String>> fields = request.fields();
     match.pathVariables().forEach((name, value) -> fields.put(name, List.of(value)));

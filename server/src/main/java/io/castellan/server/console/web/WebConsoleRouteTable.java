@@ -1,12 +1,11 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.WebConsoleException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 
 /**
- * All HTTP routes of the web console. One thread fills the table, and it is read-only afterwards.
+ * The HTTP routes of one section of the web console. One thread fills the table, and it is
+ * read-only afterwards.
  *
  * <p>A path may have variables, as in {@code /topics/{topic}}. Each route receives its parameters
  * as a Java record, whose fields are filled by name from the path, the query string and the body. A
@@ -15,8 +14,7 @@ import java.util.Map;
 public final class WebConsoleRouteTable {
   private final List<WebConsoleHttpRoute<?>> routes = new ArrayList<>();
 
-  /** A route that matches a request, with the values of its path variables. */
-  record Match(WebConsoleHttpRoute<?> route, Map<String, String> pathVariables) {}
+  WebConsoleRouteTable() {}
 
   /**
    * Adds a GET route.
@@ -51,25 +49,6 @@ public final class WebConsoleRouteTable {
         new MutatingConsoleRoute<>(method, path, summary, inputType, handler);
     routes.add(route);
     return route;
-  }
-
-  /** Returns the first route that matches a request, or throws a 404 or 405 failure. */
-  Match find(String method, List<String> segments, boolean api) {
-    boolean pathExists = false;
-    for (WebConsoleHttpRoute<?> route : routes) {
-      Map<String, String> variables =
-          (api ? route.isInApi() : route.isInUi()) ? route.match(segments) : null;
-      if (variables != null && route.method().equals(method)) {
-        return new Match(route, variables);
-      }
-      pathExists |= variables != null;
-    }
-    throw pathExists
-        ? new WebConsoleException(405, "This address does not accept " + method + " requests.")
-        : WebConsoleException.notFound(
-            api
-                ? "There is no such endpoint. /api/v1/openapi.json lists all of them."
-                : "There is no page at this address.");
   }
 
   List<WebConsoleHttpRoute<?>> all() {
