@@ -11,12 +11,12 @@ import io.castellan.server.http.HttpRequestAndResponder;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.server.metrics.prometheus.PrometheusScrapeBody;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
@@ -184,9 +184,8 @@ public final class WebConsoleHttpServer implements AutoCloseable {
   }
 
   private void scrape(HttpRequestAndResponder request) {
-    // For a body of many megabytes, String.getBytes is much faster than Netty's encoder.
-    byte[] body = PrometheusExposition.scrape(servers.metrics()).getBytes(StandardCharsets.UTF_8);
-    request.respond(200, PrometheusExposition.CONTENT_TYPE, Map.of(), body);
+    PrometheusScrapeBody body = PrometheusExposition.scrape(servers.metrics());
+    request.respond(200, PrometheusExposition.CONTENT_TYPE, Map.of(), body.chunks());
   }
 
   private static void submit(

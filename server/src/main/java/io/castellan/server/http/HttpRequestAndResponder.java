@@ -135,6 +135,13 @@ public final class HttpRequestAndResponder {
     connection.respond(this, status, contentType, headers, Unpooled.wrappedBuffer(body));
   }
 
+  /** Sends a response whose body is the concatenation of the given byte arrays. */
+  public void respond(
+      int status, @Nullable String contentType, Map<String, ?> headers, List<byte[]> chunks) {
+    ByteBuf body = Unpooled.wrappedBuffer(chunks.toArray(byte[][]::new));
+    connection.respond(this, status, contentType, headers, body);
+  }
+
   /** Sends a file's current contents as the response. */
   public void respondWithFile(String contentType, Map<String, String> headers, Path file) {
     connection.respondWithFile(this, contentType, headers, file);

@@ -63,7 +63,18 @@ public final class MetricRegistry {
    */
   public synchronized <E> PerEntityMetrics<E> forEach(
       Supplier<? extends Collection<E>> entities, Function<E, MetricLabels> labels) {
-    PerEntityMetrics<E> set = new PerEntityMetrics<>(this, entities, labels);
+    PerEntityMetrics<E> set = new PerEntityMetrics<>(this, entities, labels, false);
+    sets.add(set);
+    return set;
+  }
+
+  /**
+   * Like {@link #forEach}, for a long list of immutable objects whose labels are all different. A
+   * metrics snapshot holds only the list, and creates each sample when it is formatted.
+   */
+  public synchronized <E> PerEntityMetrics<E> forEachImmutable(
+      Supplier<List<E>> entities, Function<E, MetricLabels> labels) {
+    PerEntityMetrics<E> set = new PerEntityMetrics<>(this, entities, labels, true);
     sets.add(set);
     return set;
   }

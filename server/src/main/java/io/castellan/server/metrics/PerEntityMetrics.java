@@ -1,5 +1,6 @@
 package io.castellan.server.metrics;
 
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -42,15 +43,18 @@ public final class PerEntityMetrics<E> {
   private final MetricRegistry registry;
   private final Supplier<? extends Collection<E>> entities;
   private final Function<E, MetricLabels> labels;
+  private final boolean areEntitiesImmutable;
   private final List<Metric<E>> metrics = new CopyOnWriteArrayList<>();
 
   PerEntityMetrics(
       MetricRegistry registry,
       Supplier<? extends Collection<E>> entities,
-      Function<E, MetricLabels> labels) {
+      Function<E, MetricLabels> labels,
+      boolean areEntitiesImmutable) {
     this.registry = registry;
     this.entities = entities;
     this.labels = labels;
+    this.areEntitiesImmutable = areEntitiesImmutable;
   }
 
   /**
@@ -97,6 +101,14 @@ public final class PerEntityMetrics<E> {
   }
 
   void readInto(List<MetricsSnapshot.Family> families) {
+    if (areEntitiesImmutable) {
+      List<E> all = List.copyOf(entities.get());
+      for (Metric<E> metric : metrics) {
+        families.add(
+            new MetricsSnapshot.Family(metric.descriptor, metric.type, lazySamples(metric, all)));
+      }
+      return;
+    }
     Map<MetricLabels, E> current = entities();
     for (Metric<E> metric : metrics) {
       List<MetricsSnapshot.Sample> samples = new ArrayList<>(current.size());
@@ -104,6 +116,21 @@ public final class PerEntityMetrics<E> {
           (key, entity) -> samples.add(new MetricsSnapshot.Sample(key, metric.read(entity))));
       families.add(new MetricsSnapshot.Family(metric.descriptor, metric.type, samples));
     }
+  }
+
+  private List<MetricsSnapshot.Sample> lazySamples(Metric<E> metric, List<E> all) {
+    return new AbstractList<>() {
+      @Override
+      public MetricsSnapshot.Sample get(int index) {
+        E entity = all.get(index);
+        return new MetricsSnapshot.Sample(labels.apply(entity), metric.read(entity));
+      }
+
+      @Override
+      public int size() {
+        return all.size();
+      }
+    };
   }
 
   void advanceWindows() {

@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class MetricRegistryTest {
@@ -75,7 +77,7 @@ class MetricRegistryTest {
     }
 
     advanceWindows(SlidingWindowHistogram.STEPS);
-    String text = PrometheusExposition.format(registry.read(), false);
+    String text = PrometheusExposition.format(registry.read(), false).text();
     assertTrue(text.contains("single{quantile=\"0.99\",} NaN\nsingle_count 2.0"), text);
     assertEquals(0, concurrent.read().percentile(0.99));
   }
@@ -138,7 +140,8 @@ class MetricRegistryTest {
     assertEquals(1, counter.value());
     assertEquals(1, shared.value());
     assertEquals(2, summary.read().max());
-    assertTrue(PrometheusExposition.format(registry.read(), false).contains("\nderived 1.0\n"));
+    assertTrue(
+        PrometheusExposition.format(registry.read(), false).text().contains("\nderived 1.0\n"));
   }
 
   @Test
@@ -197,6 +200,21 @@ class MetricRegistryTest {
         readlatency_count 1.0
         readlatency_sum 2.0
         """,
-        PrometheusExposition.format(registry.read(), false));
+        PrometheusExposition.format(registry.read(), false).text());
+  }
+
+  @Test
+  void largeScrapeHasEverySeriesOfTheSnapshotInOrder() {
+    List<Integer> ids = new ArrayList<>(IntStream.range(0, 20_000).boxed().toList());
+    registry
+        .forEachImmutable(() -> ids, id -> MetricLabels.of("group", "größe\n" + id))
+        .gauge(MetricDescriptor.of("lag", "Lag"), id -> id);
+    StringBuilder expected = new StringBuilder("# HELP lag Lag\n# TYPE lag gauge\n");
+    ids.forEach(id -> expected.append("lag{group=\"größe\\n" + id + "\",} " + id + ".0\n"));
+
+    MetricsSnapshot snapshot = registry.read();
+    ids.clear();
+
+    assertEquals(expected.toString(), PrometheusExposition.format(snapshot, false).text());
   }
 }

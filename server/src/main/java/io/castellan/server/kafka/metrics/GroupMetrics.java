@@ -27,7 +27,7 @@ public final class GroupMetrics {
   /**
    * The bytes of maximum heap size required for each committed offset that is exported as its own
    * Prometheus series. This caps the number of series, which clients otherwise control. Each series
-   * takes over 1 KiB while a scrape is formatted.
+   * takes several hundred bytes while a scrape is formatted.
    */
   private static final int HEAP_BYTES_PER_EXPORTED_OFFSET = 8 * 1024;
 
@@ -82,13 +82,13 @@ public final class GroupMetrics {
     registry.gauge(manager.metric("NumOffsets", "Committed offsets"), () -> groups().offsetCount());
 
     registry
-        .forEach(() -> latest().exportedLags, GroupMetrics::labels)
+        .forEachImmutable(() -> latest().exportedLags, GroupMetrics::labels)
         .gauge(
             MetricDescriptor.of(
                 "kafka_consumergroup_current_offset", "Committed offset of the group"),
             GroupLag::committedOffset);
     registry
-        .forEach(
+        .forEachImmutable(
             () -> latest().exportedLags.stream().filter(GroupLag::isKnown).toList(),
             GroupMetrics::labels)
         .gauge(
@@ -152,15 +152,20 @@ public final class GroupMetrics {
   }
 
   private static Map<MetricLabels, Long> lagByTopic(GroupMetricsSnapshot groups) {
-    Map<MetricLabels, Long> sums = new HashMap<>();
+    Map<String, Map<String, Long>> byGroup = new HashMap<>();
     for (GroupLag lag : groups.lags()) {
       if (lag.isKnown()) {
-        sums.merge(
-            MetricLabels.NONE.with("group", lag.group()).with("topic", lag.partition().topic()),
-            lag.records(),
-            Long::sum);
+        byGroup
+            .computeIfAbsent(lag.group(), group -> new HashMap<>())
+            .merge(lag.partition().topic(), lag.records(), Long::sum);
       }
     }
+    Map<MetricLabels, Long> sums = new HashMap<>();
+    byGroup.forEach(
+        (group, byTopic) ->
+            byTopic.forEach(
+                (topic, lag) ->
+                    sums.put(MetricLabels.NONE.with("group", group).with("topic", topic), lag)));
     return sums;
   }
 

@@ -2,13 +2,11 @@ package io.castellan.server.metrics.prometheus;
 
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.http.HttpRequestAndResponder;
-import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -32,7 +30,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
   private final HttpListener listener;
 
   /** The response that is being built, or null. Guarded by this object's lock. */
-  private @Nullable CompletableFuture<byte[]> pendingResponse;
+  private @Nullable CompletableFuture<PrometheusScrapeBody> pendingResponse;
 
   /**
    * Binds the port and starts serving.
@@ -72,7 +70,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
             .whenComplete(
                 (body, failure) -> {
                   if (failure == null) {
-                    request.respond(OK, PrometheusExposition.CONTENT_TYPE, Map.of(), body);
+                    request.respond(OK, PrometheusExposition.CONTENT_TYPE, Map.of(), body.chunks());
                   } else {
                     log.error("Failed to read the metrics for a Prometheus scrape", failure);
                     request.respond(INTERNAL_SERVER_ERROR, null, "");
@@ -84,28 +82,25 @@ public final class PrometheusEndpoint implements AutoCloseable {
    * Returns the body for a scrape. Concurrent scrapes share one, because building it takes tens of
    * megabytes of heap on a large broker, and anyone who reaches the port can send many requests.
    */
-  synchronized CompletableFuture<byte[]> response() {
-    CompletableFuture<byte[]> pending = pendingResponse;
+  synchronized CompletableFuture<PrometheusScrapeBody> response() {
+    CompletableFuture<PrometheusScrapeBody> pending = pendingResponse;
     if (pending != null && !pending.isDone()) {
       return pending;
     }
-    CompletableFuture<byte[]> response =
+    CompletableFuture<PrometheusScrapeBody> response =
         metrics
             .read()
-            .thenApplyAsync(this::format, BlockingTaskThreadPools.cpu())
+            .thenApplyAsync(
+                snapshot -> PrometheusExposition.format(snapshot, includeJvmMetrics),
+                BlockingTaskThreadPools.cpu())
             .orTimeout(IDLE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
     pendingResponse = response;
     var unused = response.whenComplete((body, failure) -> release(response));
     return response;
   }
 
-  private byte[] format(MetricsSnapshot snapshot) {
-    return PrometheusExposition.format(snapshot, includeJvmMetrics)
-        .getBytes(StandardCharsets.UTF_8);
-  }
-
   /** Lets the body be garbage collected between scrapes. */
-  private synchronized void release(CompletableFuture<byte[]> response) {
+  private synchronized void release(CompletableFuture<PrometheusScrapeBody> response) {
     if (pendingResponse == response) {
       pendingResponse = null;
     }

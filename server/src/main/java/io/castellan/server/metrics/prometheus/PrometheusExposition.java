@@ -26,31 +26,23 @@ public final class PrometheusExposition {
    * Returns the metrics of the given servers, followed by those of the JVM. A server that does not
    * respond in time is left out. Blocks, so it must not be called on an event loop or a lane.
    */
-  public static String scrape(List<ServerMetricsReader> servers) {
+  public static PrometheusScrapeBody scrape(List<ServerMetricsReader> servers) {
     PrometheusTextFormatWriter families = read(servers);
     JvmMetrics.addTo(families);
-    return families.toText();
-  }
-
-  /**
-   * Returns the samples that {@link #scrape} would report for the given servers. Like that method,
-   * it blocks.
-   */
-  public static List<PrometheusSample> samples(List<ServerMetricsReader> servers) {
-    return read(servers).samples();
+    return families.toBody();
   }
 
   /**
    * Formats one server's metrics in the Prometheus text format. Each metric appears only under its
    * primary name, and not also under its alias.
    */
-  public static String format(MetricsSnapshot snapshot, boolean includeJvmMetrics) {
+  public static PrometheusScrapeBody format(MetricsSnapshot snapshot, boolean includeJvmMetrics) {
     PrometheusTextFormatWriter families = new PrometheusTextFormatWriter();
     new PrometheusConverter(families).add(snapshot);
     if (includeJvmMetrics) {
       JvmMetrics.addTo(families);
     }
-    return families.toText();
+    return families.toBody();
   }
 
   private static PrometheusTextFormatWriter read(List<ServerMetricsReader> servers) {

@@ -1,6 +1,7 @@
 package io.castellan.server.metrics.prometheus;
 
 import io.castellan.server.metrics.MetricLabels;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -18,10 +19,26 @@ final class PrometheusTextFormatWriter {
    */
   private static final double MIN_WITH_EXPONENT = 1e7;
 
+  /**
+   * The length at which a family's text is encoded and stored. A scrape can be tens of megabytes,
+   * and one growing buffer would need several times that much heap.
+   */
+  private static final int CHUNK_CHARS = 64 * 1024;
+
   private final Map<String, Family> families = new LinkedHashMap<>();
 
   /** A Prometheus metric family: all samples that are listed under one {@code # TYPE} line. */
-  record Family(String name, String help, String type, List<PrometheusSample> samples) {
+  static final class Family {
+    private final String name;
+    private final List<byte[]> chunks = new ArrayList<>();
+    private final StringBuilder text = new StringBuilder();
+
+    private Family(String name, String help, String type) {
+      this.name = name;
+      text.append("# HELP ").append(name).append(' ').append(help).append('\n');
+      text.append("# TYPE ").append(name).append(' ').append(type).append('\n');
+    }
+
     void add(MetricLabels labels, double value) {
       add("", labels, value);
     }
@@ -31,7 +48,20 @@ final class PrometheusTextFormatWriter {
      * {@code _count}.
      */
     void add(String suffix, MetricLabels labels, double value) {
-      samples.add(new PrometheusSample(suffix.isEmpty() ? name : name + suffix, labels, value));
+      text.append(name).append(suffix);
+      if (!labels.isEmpty()) {
+        appendLabels(text, labels.namesAndValues());
+      }
+      appendNumber(text.append(' '), value);
+      text.append('\n');
+      if (text.length() >= CHUNK_CHARS) {
+        endChunk();
+      }
+    }
+
+    private void endChunk() {
+      chunks.add(text.toString().getBytes(StandardCharsets.UTF_8));
+      text.setLength(0);
     }
   }
 
@@ -52,35 +82,35 @@ final class PrometheusTextFormatWriter {
    * reused because Prometheus rejects a second TYPE line for the same name.
    */
   private Family family(String name, String help, String type) {
-    return families.computeIfAbsent(name, key -> new Family(name, help, type, new ArrayList<>()));
+    return families.computeIfAbsent(name, key -> new Family(name, help, type));
   }
 
-  List<PrometheusSample> samples() {
-    return families.values().stream().flatMap(family -> family.samples.stream()).toList();
-  }
-
-  String toText() {
-    StringBuilder text = new StringBuilder(64 * 1024);
+  PrometheusScrapeBody toBody() {
+    List<byte[]> chunks = new ArrayList<>();
     for (Family family : families.values()) {
-      text.append("# HELP ").append(family.name).append(' ').append(family.help).append('\n');
-      text.append("# TYPE ").append(family.name).append(' ').append(family.type).append('\n');
-      for (PrometheusSample sample : family.samples) {
-        text.append(sample.name());
-        if (!sample.labels().isEmpty()) {
-          text.append('{');
-          sample.labels().forEach((name, value) -> appendLabel(text, name, value));
-          text.append('}');
-        }
-        appendNumber(text.append(' '), sample.value());
-        text.append('\n');
+      family.endChunk();
+      chunks.addAll(family.chunks);
+    }
+    return new PrometheusScrapeBody(chunks);
+  }
+
+  private static void appendLabels(StringBuilder text, List<String> namesAndValues) {
+    text.append('{');
+    for (int i = 0; i < namesAndValues.size(); i += 2) {
+      text.append(namesAndValues.get(i).replace('-', '_')).append("=\"");
+      text.append(escape(namesAndValues.get(i + 1))).append("\",");
+    }
+    text.append('}');
+  }
+
+  private static String escape(String labelValue) {
+    for (int i = 0; i < labelValue.length(); i++) {
+      char c = labelValue.charAt(i);
+      if (c == '\\' || c == '"' || c == '\n') {
+        return labelValue.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
       }
     }
-    return text.toString();
-  }
-
-  private static void appendLabel(StringBuilder text, String name, String value) {
-    String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
-    text.append(name.replace('-', '_')).append("=\"").append(escaped).append("\",");
+    return labelValue;
   }
 
   private static void appendNumber(StringBuilder text, double value) {

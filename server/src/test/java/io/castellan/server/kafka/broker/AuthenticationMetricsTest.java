@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import java.nio.file.Path;
 import java.util.List;
@@ -58,7 +57,7 @@ class AuthenticationMetricsTest {
 
   private static double count(SingleBrokerTestCluster cluster, String outcome) {
     String name = "kafka_server_socket_server_metrics_" + outcome + "_authentication_total";
-    return PrometheusExposition.samples(List.of(cluster.brokerMetrics())).stream()
+    return PrometheusSample.scrape(List.of(cluster.brokerMetrics())).stream()
         .filter(
             sample ->
                 sample.name().equals(name)

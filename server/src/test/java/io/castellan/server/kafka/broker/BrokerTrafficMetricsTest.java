@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -232,6 +231,6 @@ class BrokerTrafficMetricsTest {
   }
 
   private List<PrometheusSample> samples() {
-    return PrometheusExposition.samples(List.of(cluster.brokerMetrics()));
+    return PrometheusSample.scrape(List.of(cluster.brokerMetrics()));
   }
 }

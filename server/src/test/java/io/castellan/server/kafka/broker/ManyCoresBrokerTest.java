@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
-import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.server.metrics.prometheus.PrometheusSample;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -46,7 +46,7 @@ class ManyCoresBrokerTest {
           client.receive(ApiKey.API_VERSIONS, 3, id);
         }
         List<Double> connections =
-            PrometheusExposition.samples(List.of(cluster.brokerMetrics())).stream()
+            PrometheusSample.scrape(List.of(cluster.brokerMetrics())).stream()
                 .filter(
                     sample ->
                         sample.name().equals("kafka_server_socket_server_metrics_connection_count"))

@@ -116,8 +116,8 @@ class MetricNamesTest {
   }
 
   private String scrape() {
-    return PrometheusExposition.scrape(
-        List.of(cluster.brokerMetrics(), cluster.zooKeeperMetrics()));
+    return PrometheusExposition.scrape(List.of(cluster.brokerMetrics(), cluster.zooKeeperMetrics()))
+        .text();
   }
 
   /**

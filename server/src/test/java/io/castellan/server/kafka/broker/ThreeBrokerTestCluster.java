@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.lane.Clock;
-import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
@@ -122,8 +121,7 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
 
   /** Returns the sum of a Prometheus metric's series over all running brokers. */
   double metricSum(String name) {
-    return PrometheusExposition.samples(
-            brokers.values().stream().map(KafkaBroker::metrics).toList())
+    return PrometheusSample.scrape(brokers.values().stream().map(KafkaBroker::metrics).toList())
         .stream()
         .filter(sample -> sample.name().equals(name))
         .mapToDouble(PrometheusSample::value)

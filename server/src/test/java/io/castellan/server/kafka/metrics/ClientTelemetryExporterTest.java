@@ -45,6 +45,7 @@ class ClientTelemetryExporterTest {
             "# TYPE client_x_total counter",
             "client_x_total{ID,} 2.0"),
         PrometheusExposition.format(registry.read(), false)
+            .text()
             .replace("client_instance_id=\"" + client + "\"", "ID")
             .lines()
             .filter(line -> !line.startsWith("# HELP"))

@@ -27,6 +27,7 @@ class GroupMetricsTest {
             series("lag", 2) + "70.0",
             series("lag", 0) + "5.0"),
         PrometheusExposition.format(registry.read(), false)
+            .text()
             .lines()
             .filter(line -> line.matches("\\w+_consumergroup_.*"))
             .toList());

@@ -25,8 +25,8 @@ class PrometheusEndpointTest {
     InetSocketAddress address = new InetSocketAddress(InetAddress.getLoopbackAddress(), 0);
     try (NettyTransport transport = NettyTransport.open("metrics-test", 1);
         PrometheusEndpoint endpoint = new PrometheusEndpoint(transport, address, metrics, false)) {
-      CompletableFuture<byte[]> first = endpoint.response();
-      CompletableFuture<byte[]> second = endpoint.response();
+      CompletableFuture<PrometheusScrapeBody> first = endpoint.response();
+      CompletableFuture<PrometheusScrapeBody> second = endpoint.response();
       snapshot.complete(MetricsSnapshot.EMPTY);
       assertSame(first.get(), second.get());
       assertEquals(1, reads.get());
