@@ -2,6 +2,7 @@ package io.castellan.server;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.logging.PreconfiguredLogbackProvider;
 import io.castellan.server.metrics.CastellanVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -62,7 +63,9 @@ public final class Castellan {
       ServerCommandLineOptions commandLine =
           ServerCommandLineOptions.parse(args.subList(1, args.size()));
       if (args.get(0).equals("run")) {
-        run(commandLine);
+        if (start(commandLine) != null) {
+          awaitShutdown();
+        }
       } else {
         for (String line :
             ConfigCheckCommand.run(commandLine, System.getenv(), systemProperties())) {
@@ -109,17 +112,24 @@ public final class Castellan {
     }
   }
 
-  private static void run(ServerCommandLineOptions commandLine) throws Exception {
+  /**
+   * Starts this process's server, and registers the shutdown hook that closes it.
+   *
+   * @return the server once it is ready, or null if a shutdown signal has interrupted startup
+   */
+  static @Nullable Node start(ServerCommandLineOptions commandLine) throws Exception {
     long startNanos = System.nanoTime();
     runInBackground("preload-jars", StartupPreloader::openClassPathJars);
     runInBackground("preload-jdk", StartupPreloader::initializeJdk);
+    Map<String, String> properties = systemProperties();
+    PreconfiguredLogbackProvider.selectUnlessCustomized(properties.keySet());
     EnvVarConfigLoader fromEnv =
         commandLine.fromEnv()
-            ? EnvVarConfigLoader.load(commandLine, System.getenv(), systemProperties())
+            ? EnvVarConfigLoader.load(commandLine, System.getenv(), properties)
             : null;
     ServerConfig config =
         fromEnv == null
-            ? ServerConfig.load(commandLine, System.getenv(), systemProperties())
+            ? ServerConfig.load(commandLine, System.getenv(), properties)
             : fromEnv.config();
 
     Logger log = LoggerFactory.getLogger(Castellan.class);
@@ -153,7 +163,7 @@ public final class Castellan {
       started.complete(Optional.of(node));
     } catch (Exception e) {
       if (interrupted.get()) {
-        return; // The shutdown hook interrupted startup, which caused this exception.
+        return null; // The shutdown hook interrupted startup, which caused this exception.
       }
       throw e;
     } finally {
@@ -164,7 +174,7 @@ public final class Castellan {
     if (interrupted.get()) {
       // Startup completed even though the shutdown hook interrupted it. Return, and let the hook
       // close the server.
-      return;
+      return null;
     }
     Path ready = readyFile();
     if (ready != null) {
@@ -177,7 +187,7 @@ public final class Castellan {
     }
     log.info(
         "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);
-    awaitShutdown(log);
+    return node;
   }
 
   /** Runs an optional task on its own thread, unless there is no second core to run it. */
@@ -195,7 +205,8 @@ public final class Castellan {
    * Blocks until a signal terminates the process, and meanwhile enlarges the JVM's young generation
    * when needed.
    */
-  private static void awaitShutdown(Logger log) throws InterruptedException {
+  private static void awaitShutdown() throws InterruptedException {
+    Logger log = LoggerFactory.getLogger(Castellan.class);
     CountDownLatch never = new CountDownLatch(1);
     try {
       YoungGenerationSizer youngGenSizer = YoungGenerationSizer.ofSerialCollector();

@@ -25,7 +25,7 @@ import java.util.Collections;
 final class StartupPreloader {
   private StartupPreloader() {}
 
-  /** Opens every jar. SLF4J and Netty search all of them for resources. */
+  /** Opens every jar. Netty searches all of them for its native library. */
   static void openClassPathJars() {
     try {
       var unused = Collections.list(ClassLoader.getSystemResources("META-INF/services/none"));

@@ -82,6 +82,25 @@ class CastellanTest {
         console::toString);
   }
 
+  @Test
+  void logbackConfigurationFileReplacesDefaultLogFormat() throws Exception {
+    Path config =
+        Files.writeString(
+            directory.resolve("logback.xml"),
+            """
+            <configuration>
+              <appender name="out" class="ch.qos.logback.core.ConsoleAppender">
+                <encoder><pattern>custom %msg%n</pattern></encoder>
+              </appender>
+              <root level="INFO"><appender-ref ref="out"/></root>
+            </configuration>
+            """);
+
+    List<String> console = consoleOfAFailedStart("-Dlogback.configurationFile=" + config);
+
+    assertTrue(console.get(0).startsWith("custom Starting Castellan "), console::toString);
+  }
+
   /** Starts a server that cannot create its data directory, and returns its console output. */
   private List<String> consoleOfAFailedStart(String... options) throws Exception {
     Files.writeString(directory.resolve("version-2"), "");

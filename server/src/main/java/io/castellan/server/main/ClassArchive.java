@@ -1,8 +1,7 @@
 package io.castellan.server.main;
 
+import io.castellan.server.ClassArchiveServerLauncher;
 import io.castellan.server.Node;
-import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
@@ -72,7 +71,8 @@ public final class ClassArchive {
                 "log.dirs=" + dir.resolve("kafka"),
                 "listeners=PLAINTEXT://" + HOST + ":" + kafkaPort,
                 "zookeeper.connect=" + HOST + ":" + zooKeeperPort));
-    return Node.start(ZooCfg.load(zooCfg, Map.of()), BrokerConfig.load(properties, List.of()));
+    return ClassArchiveServerLauncher.start(
+        List.of("--zoo-cfg", zooCfg.toString(), "--server-properties", properties.toString()));
   }
 
   private static ServerSocket reservePort() throws IOException {

@@ -1,9 +1,11 @@
 package io.castellan.server.main;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,7 +16,25 @@ import org.junit.jupiter.api.io.TempDir;
 class ClassArchiveTest {
   @Test
   void allRequestsSucceedInClassArchiveTrainingRun(@TempDir Path dir) throws Exception {
-    ClassArchive.main(new String[] {dir.toString(), "150"});
+    Path output = dir.resolve("output");
+    Process training =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:TieredStopAtLevel=1",
+                "-cp",
+                System.getProperty("java.class.path"),
+                ClassArchive.class.getName(),
+                dir.toString(),
+                "150")
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      assertTrue(training.waitFor(3, TimeUnit.MINUTES), "The training run did not exit");
+      assertEquals(0, training.exitValue(), Files.readString(output));
+    } finally {
+      training.destroyForcibly();
+    }
 
     assertTrue(Files.size(dir.resolve("kafka/training-0/00000000000000000000.log")) > 150_000);
   }
