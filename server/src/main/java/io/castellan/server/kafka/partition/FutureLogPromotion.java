@@ -6,6 +6,8 @@ import io.castellan.server.storage.StorageException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The last phase of a move between log directories: replaces a partition's log with its future log,
@@ -22,9 +24,12 @@ import org.jspecify.annotations.Nullable;
  *   <li>The target lane attaches the partition.
  * </ol>
  *
- * <p>If the second step does not succeed, the source lane attaches the partition again.
+ * <p>If the second step does not succeed, the source lane attaches the partition again. If the
+ * target directory has gone offline by the third step, the old log is kept.
  */
 public final class FutureLogPromotion {
+  private static final Logger log = LoggerFactory.getLogger(FutureLogPromotion.class);
+
   /**
    * The result of an attempt to replace a partition's log with its future log.
    *
@@ -107,7 +112,7 @@ public final class FutureLogPromotion {
     }
     logManager.directories().assign(partition.topicPartition(), directory);
     logManager.assigner().onMoved(source.directory(), directory);
-    partition.placement().transferTo(source, () -> deleteOldLog(previous));
+    partition.placement().transferTo(source, () -> retireOldLog(previous));
   }
 
   private void abort(@Nullable StorageException failure) {
@@ -122,8 +127,33 @@ public final class FutureLogPromotion {
             });
   }
 
-  private void deleteOldLog(PartitionLog previous) {
+  private void retireOldLog(PartitionLog previous) {
     previous.replacedBy(partition.log());
+    if (logManager.directories().isOffline(target.directory())) {
+      keepOldLog(previous);
+    } else {
+      deleteOldLog(previous);
+    }
+    partition.placement().transferTo(target, () -> attach(target, new Outcome(true, null)));
+  }
+
+  /**
+   * Keeps the only healthy copy of the records for the next startup. The partition goes offline
+   * with the target directory, so the two logs stay identical. It remains detached from the source
+   * lane, so that the source's checkpoints keep its offsets.
+   */
+  private void keepOldLog(PartitionLog previous) {
+    previous.closeWithoutFlush();
+    log.warn(
+        "The destination log directory failed at the end of a move, so the old log is kept. Repair"
+            + " that disk or remove it from log.dirs, and restart the broker partition={} kept={}"
+            + " destination={}",
+        partition.topicPartition(),
+        previous.directory(),
+        target.directory().path());
+  }
+
+  private void deleteOldLog(PartitionLog previous) {
     try {
       source.directory().deleteLog(previous, source.deletions(), logManager.clock().wallClockMs());
     } catch (StorageException e) {
@@ -132,7 +162,6 @@ public final class FutureLogPromotion {
     }
     source.removeDetached(partition);
     logManager.refreshCheckpoints(source.directory());
-    partition.placement().transferTo(target, () -> attach(target, new Outcome(true, null)));
   }
 
   private void attach(StorageLane owner, Outcome outcome) {

@@ -15,12 +15,15 @@ import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
+import io.castellan.server.kafka.partition.move.FutureLogCopier;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -449,6 +452,49 @@ class LogDirFailureTest {
         disk.heal();
       }
       ReplicaManagerFixture.await(() -> stalled.view().sizeInBytes() < bytes);
+    }
+  }
+
+  @Test
+  void moveKeepsOldLogIfTargetDirectoryFailsRightAfterSwap() {
+    List<Path> dirs = List.of(root.resolve("a"), root.resolve("b"));
+    Path source;
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, Map.of())) {
+      broker.becomeLeader(PARTITION, 1);
+      broker.assertAppends(PARTITION, "acknowledged");
+      Partition partition = broker.find(PARTITION).partition();
+      Lane sourceLane = partition.lane();
+      source = partition.logDirectory();
+      LogDirectory target =
+          Objects.requireNonNull(broker.directories.online(dirs.get(1 - dirs.indexOf(source))));
+      Runnable failAfterSwap =
+          () -> {
+            ReplicaManagerFixture.await(() -> partition.logDirectory().equals(target.path()));
+            broker.logManager.onDiskFailure(
+                target, StorageException.failed("write", target.path(), new IOException("EIO")));
+          };
+      CompletableFuture<FutureLogPromotion.Outcome> outcome = new CompletableFuture<>();
+      partition
+          .executor()
+          .execute(
+              () -> {
+                LogDirMove move = new LogDirMove(partition, target, null, sourceLane);
+                move.setFutureLog(
+                    target.openFuture(
+                        PARTITION, null, partition.config(), move.deletions(), () -> {}, 0));
+                FutureLogCopier copier = new FutureLogCopier();
+                copier.truncateToSource(move);
+                while (copier.copyChunk(move, 0) != FutureLogCopier.CAUGHT_UP) {}
+                // This task precedes the deletion of the old log on the same lane.
+                sourceLane.execute(failAfterSwap);
+                FutureLogPromotion.start(broker.logManager, move, () -> true, outcome::complete);
+              });
+      assertTrue(ReplicaManagerFixture.await(outcome).promoted());
+      assertTrue(partition.isOffline());
+    }
+    try (ReplicaManagerFixture restarted = new ReplicaManagerFixture(List.of(source), Map.of())) {
+      restarted.becomeLeader(PARTITION, 2);
+      assertEquals(List.of("acknowledged"), restarted.values(PARTITION));
     }
   }
 
