@@ -456,6 +456,63 @@ class LogDirFailureTest {
   }
 
   @Test
+  void blockedCleanerThreadDoesNotKeepOtherDirectorysLogInProgress() throws Exception {
+    FaultyDisk disk = FaultyDisk.over(root);
+    List<Path> dirs = List.of(disk.root().resolve("a"), disk.root().resolve("b"));
+    Map<String, String> delete = Map.of("segment.bytes", "300");
+    TopicConfig compact =
+        LogConfigFixtures.with(Map.of("segment.bytes", "300", "cleanup.policy", "compact"));
+    Lane maintenance = lane("maintenance");
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, delete);
+        LogCleaner cleaner =
+            new LogCleaner(
+                broker.logManager,
+                broker.replicaManager.registry(),
+                maintenance,
+                threads -> new LaneGroup("cleaner", threads, 100, Clock.SYSTEM, this::fail),
+                directory -> {});
+        maintenance) {
+      maintenance.start();
+      for (TopicPartition partition : List.of(PARTITION, OTHER)) {
+        broker.becomeLeader(partition, 1);
+        appendSegments(broker, partition);
+        broker.find(partition).updateConfig(compact);
+        broker.onLaneOf(partition, () -> {});
+      }
+      // The logs are equally dirty, so the first cleaner thread takes the first one.
+      List<ThreadSafePartitionFacade> logs = broker.replicaManager.registry().all().toList();
+      ThreadSafePartitionFacade stalled = logs.get(0);
+      ThreadSafePartitionFacade healthy = logs.get(1);
+      try {
+        disk.hangWhen(
+            SimulatedFileOperation.below(stalled.logDirectory())
+                .and(SimulatedFileOperation.of(Kind.FSYNC, ".log")));
+        cleaner.update(
+            new LogCleaner.Config(
+                2, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
+        ReplicaManagerFixture.await(() -> healthy.view().cleanerOffset() > 0);
+        long cleanedUntil = healthy.view().cleanerOffset();
+        maintenance.execute(() -> cleaner.onStalledLanesChanged(1));
+
+        // A compacted topic would reject these records, because they have no keys.
+        healthy.updateConfig(LogConfigFixtures.with(delete));
+        appendSegments(broker, healthy.topicPartition());
+        healthy.updateConfig(compact);
+        ReplicaManagerFixture.await(() -> healthy.view().cleanerOffset() > cleanedUntil);
+      } finally {
+        disk.heal();
+      }
+      ReplicaManagerFixture.await(() -> stalled.view().cleanerOffset() > 0);
+    }
+  }
+
+  private static void appendSegments(ReplicaManagerFixture broker, TopicPartition partition) {
+    for (int i = 0; i < 10; i++) {
+      broker.assertAppends(partition, "x".repeat(100));
+    }
+  }
+
+  @Test
   void moveKeepsOldLogIfTargetDirectoryFailsRightAfterSwap() {
     List<Path> dirs = List.of(root.resolve("a"), root.resolve("b"));
     Path source;

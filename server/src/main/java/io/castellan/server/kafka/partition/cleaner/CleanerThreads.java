@@ -14,8 +14,9 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * The lanes that compact logs under one cleaner config. The first lane also owns the {@link
- * LogCleanerManager} and this object's mutable state.
+ * The lanes that compact logs under one cleaner config. The first lane owns the {@link
+ * LogCleanerManager} and this object's mutable state. It also compacts, but only if it is the only
+ * lane: otherwise a stalled disk that blocks it would hold up the other lanes' logs.
  */
 final class CleanerThreads implements AutoCloseable {
   private final LogCleaner.Config config;
@@ -32,7 +33,7 @@ final class CleanerThreads implements AutoCloseable {
   /**
    * Creates the cleaner threads.
    *
-   * @param lanes unstarted lanes, one per thread
+   * @param lanes {@link #laneCount} unstarted lanes
    * @param onCleaned called, on a cleaner lane, with the directory of each compacted log
    */
   CleanerThreads(
@@ -52,9 +53,15 @@ final class CleanerThreads implements AutoCloseable {
     this.manager = new LogCleanerManager(managerLane, registry, inProgress, logManager::isStalled);
   }
 
+  /** Returns the number of lanes that a config needs. */
+  static int laneCount(LogCleaner.Config config) {
+    return config.threads() == 1 ? 1 : config.threads() + 1;
+  }
+
   void start() {
-    double rate = config.bytesPerSecond() / lanes.all().size();
-    for (Lane lane : lanes.all()) {
+    double rate = config.bytesPerSecond() / config.threads();
+    List<Lane> all = lanes.all();
+    for (Lane lane : all.subList(all.size() - config.threads(), all.size())) {
       Throttler throttler = new Throttler(() -> rate, lane.clock()::nanoTime);
       throttlers.add(throttler);
       LogCleanerBuffers resources =
@@ -99,6 +106,8 @@ final class CleanerThreads implements AutoCloseable {
       Lane lane,
       LogCleanerBuffers resources,
       Throttler throttler) {
+    // Do not leave this to the manager's lane, which may be blocked reading from another disk.
+    manager.onCompactionEnded(logToClean.partition());
     managerLane.execute(
         () -> {
           activeCompactions--;

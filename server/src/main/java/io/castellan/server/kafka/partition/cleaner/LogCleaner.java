@@ -161,7 +161,7 @@ public final class LogCleaner implements AutoCloseable {
             newConfig,
             logManager,
             registry,
-            laneFactory.apply(newConfig.threads()),
+            laneFactory.apply(CleanerThreads.laneCount(newConfig)),
             onCleaned,
             stats,
             inProgress);

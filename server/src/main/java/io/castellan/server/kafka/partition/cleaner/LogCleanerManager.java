@@ -9,6 +9,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -32,6 +33,9 @@ public final class LogCleanerManager {
   private final HostedPartitionRegistry registry;
   private final Set<TopicPartition> inProgress;
   private final Predicate<TopicPartition> isStalled;
+
+  /** The logs that this manager has selected, until it has recorded their outcome. */
+  private final Set<TopicPartition> selected = new HashSet<>();
 
   /**
    * For each log whose compaction was aborted, the time until which the cleaner does not select
@@ -82,14 +86,17 @@ public final class LogCleanerManager {
         dirtiest = candidate;
       }
     }
-    return dirtiest != null && inProgress.add(dirtiest.partition.topicPartition())
-        ? dirtiest
-        : null;
+    if (dirtiest == null || !inProgress.add(dirtiest.partition.topicPartition())) {
+      return null;
+    }
+    selected.add(dirtiest.partition.topicPartition());
+    return dirtiest;
   }
 
   private @Nullable LogToClean toCandidate(Partition partition, long nowMs) {
     if (!partition.config().compact()
         || inProgress.contains(partition.topicPartition())
+        || selected.contains(partition.topicPartition())
         || backoffUntilMs.containsKey(partition.topicPartition())
         || uncleanable.containsKey(partition)
         || isStalled.test(partition.topicPartition())
@@ -111,10 +118,15 @@ public final class LogCleanerManager {
     }
   }
 
-  /** Records that a log is no longer being compacted. */
+  /** Lets the managers of other cleaner threads select a log. Thread-safe. */
+  void onCompactionEnded(Partition partition) {
+    inProgress.remove(partition.topicPartition());
+  }
+
+  /** Lets this manager select a log again. */
   void release(Partition partition) {
     lane.assertOwner();
-    inProgress.remove(partition.topicPartition());
+    selected.remove(partition.topicPartition());
   }
 
   /**
