@@ -2,20 +2,27 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.BrokerThreadCounts;
+import io.castellan.server.kafka.coordinator.CoordinatorDiskAccess;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
 import io.castellan.server.kafka.coordinator.CoordinatorStateCheckpointStore;
+import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -27,28 +34,44 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
 
   private final MetadataCache metadataCache;
   private final HostedPartitionRegistry partitions;
-  private final Path checkpointDirectory;
+  private final LogDirectories directories;
   private final LaneGroup lanes;
-  private final Executor loader;
 
-  /**
-   * The lane that writes coordinator checkpoints and trims old records from the coordinators' logs.
-   * It is separate from the executor that loads shards, so that this work never delays a load that
-   * clients are waiting for.
-   */
+  /** The lane that schedules the trimming of the coordinators' logs. */
   private final Lane maintenanceLane;
 
-  private final List<CoordinatorStateCheckpointStore> openCheckpoints = new ArrayList<>();
+  private final List<LogDirThreads> diskThreads = new ArrayList<>();
+
+  /**
+   * The threads that may block on one log directory's disk, and the checkpoint files there.
+   *
+   * @param checkpointWriter separate from the loader, so that writing a checkpoint never delays a
+   *     load that clients are waiting for
+   */
+  private record LogDirThreads(
+      Path directory,
+      Executor loader,
+      Lane checkpointWriter,
+      List<CoordinatorStateCheckpointStore> openCheckpoints) {}
 
   CoordinatorRuntimeManager(
       BrokerResourceManager runtime, MetadataCache metadataCache, BrokerStorageLayer storage) {
     BrokerThreadCounts sizing = storage.sizing();
     this.metadataCache = metadataCache;
     this.partitions = storage.partitions();
-    this.checkpointDirectory = storage.directories().online().get(0).path();
+    this.directories = storage.directories();
     this.lanes = runtime.startLanes("shard", sizing.coordinatorLanes());
-    this.loader = runtime.startBlockingPool("shard-loader", sizing.coordinatorLoaders());
     this.maintenanceLane = runtime.startLane("shard-maintenance");
+    List<LogDirectory> online = directories.online();
+    for (LogDirectory directory : online) {
+      String suffix = online.size() == 1 ? "" : "-" + diskThreads.size();
+      diskThreads.add(
+          new LogDirThreads(
+              directory.path(),
+              runtime.startBlockingPool("shard-loader" + suffix, sizing.coordinatorLoaders()),
+              online.size() == 1 ? maintenanceLane : runtime.startLane("shard-checkpoint" + suffix),
+              new ArrayList<>()));
+    }
   }
 
   MetadataCache metadataCache() {
@@ -74,8 +97,8 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
   /**
    * Creates the runtime of one coordinator.
    *
-   * @param checkpointFile the name of the file that speeds up loading, or null to keep none; it
-   *     holds derived state and may be deleted
+   * @param checkpointFile the name of the file in each log directory that speeds up loading, or
+   *     null to keep none; it holds derived state and may be deleted
    */
   <S extends CoordinatorShard> CoordinatorRuntime<S> createRuntime(
       String topic,
@@ -83,19 +106,36 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
       CoordinatorLog log,
       @Nullable String checkpointFile,
       Compression compression) {
-    CoordinatorStateCheckpointStore checkpoints;
-    if (checkpointFile == null) {
-      checkpoints = CoordinatorStateCheckpointStore.none(topic, log);
-    } else {
-      checkpoints =
-          new CoordinatorStateCheckpointStore(
-              topic, checkpointDirectory.resolve(checkpointFile), log, maintenanceLane);
-      openCheckpoints.add(checkpoints);
+    CoordinatorStateCheckpointStore none = CoordinatorStateCheckpointStore.none(topic, log);
+    Map<Path, CoordinatorDiskAccess> disks = new HashMap<>();
+    for (LogDirThreads threads : diskThreads) {
+      CoordinatorStateCheckpointStore checkpoints = none;
+      if (checkpointFile != null) {
+        checkpoints =
+            new CoordinatorStateCheckpointStore(
+                topic, threads.directory.resolve(checkpointFile), log, threads.checkpointWriter);
+        threads.openCheckpoints.add(checkpoints);
+      }
+      disks.put(threads.directory, new CoordinatorDiskAccess(threads.loader, checkpoints));
     }
+    // Loading a partition that is no longer hosted fails without touching a disk.
+    CoordinatorDiskAccess noDisk = new CoordinatorDiskAccess(maintenanceLane, none);
+    // A moved log has lost its cleaner offset. Without it, a checkpoint left from an earlier stay
+    // in
+    // that directory could seem valid although compaction has since removed later tombstones.
+    directories.addMoveListener(
+        (moved, destination) -> {
+          if (moved.topic().equals(topic)) {
+            disks.getOrDefault(destination, noDisk).checkpoints().discard(moved.partition());
+          }
+        });
+    IntFunction<CoordinatorDiskAccess> diskOf =
+        partition -> {
+          ThreadSafePartitionFacade hosted = partitions.find(topic, partition);
+          return hosted == null ? noDisk : disks.getOrDefault(hosted.logDirectory(), noDisk);
+        };
     return new CoordinatorRuntime<>(
-        lanes,
-        new CoordinatorShardLoader<>(topic, loader, shardFactory, log, checkpoints),
-        compression);
+        lanes, new CoordinatorShardLoader<>(topic, shardFactory, log, diskOf), compression);
   }
 
   /** Returns the number of partitions of an internal topic, or 0 while it does not exist. */
@@ -106,11 +146,13 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
 
   /**
    * Aborts any running reads of coordinator checkpoint files, and queues the closing of these files
-   * on the maintenance lane.
+   * on the lanes that write them.
    */
   @Override
   public void close() {
-    openCheckpoints.forEach(CoordinatorStateCheckpointStore::stop);
-    openCheckpoints.forEach(checkpoints -> maintenanceLane.execute(checkpoints::close));
+    for (LogDirThreads threads : diskThreads) {
+      threads.openCheckpoints.forEach(CoordinatorStateCheckpointStore::stop);
+      threads.openCheckpoints.forEach(store -> threads.checkpointWriter.execute(store::close));
+    }
   }
 }

@@ -6,6 +6,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -15,30 +16,37 @@ import java.util.function.Supplier;
  */
 public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   private final String topic;
-  private final Executor executor;
   private final Supplier<S> factory;
   private final CoordinatorLog log;
-  private final CoordinatorStateCheckpointStore checkpoints;
+  private final IntFunction<CoordinatorDiskAccess> disks;
   private final LongAdder unreadable = new LongAdder();
 
   /**
    * Creates a loader.
    *
    * @param topic the internal topic's name, for logging
-   * @param executor runs loads, which block on disk I/O, in parallel if it has several threads
    * @param factory creates an empty shard
+   * @param disks returns the access to the log directory that currently holds a partition
    */
+  public CoordinatorShardLoader(
+      String topic,
+      Supplier<S> factory,
+      CoordinatorLog log,
+      IntFunction<CoordinatorDiskAccess> disks) {
+    this.topic = topic;
+    this.factory = factory;
+    this.log = log;
+    this.disks = disks;
+  }
+
+  /** Creates a loader whose partitions are all in one log directory. */
   public CoordinatorShardLoader(
       String topic,
       Executor executor,
       Supplier<S> factory,
       CoordinatorLog log,
       CoordinatorStateCheckpointStore checkpoints) {
-    this.topic = topic;
-    this.executor = executor;
-    this.factory = factory;
-    this.log = log;
-    this.checkpoints = checkpoints;
+    this(topic, factory, log, partition -> new CoordinatorDiskAccess(executor, checkpoints));
   }
 
   String topic() {
@@ -59,10 +67,12 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
    * @param onLoaded called on the loading thread, the only one that has seen the shard
    */
   void load(int partition, Consumer<CoordinatorLoadResult<S>> onLoaded) {
-    executor.execute(() -> onLoaded.accept(read(partition)));
+    CoordinatorDiskAccess disk = disks.apply(partition);
+    disk.loader().execute(() -> onLoaded.accept(read(partition, disk.checkpoints())));
   }
 
-  private CoordinatorLoadResult<S> read(int partition) {
+  private CoordinatorLoadResult<S> read(
+      int partition, CoordinatorStateCheckpointStore checkpoints) {
     long startNanos = System.nanoTime();
     S shard = factory.get();
     LenientCoordinatorRecordReplayer sink = sinkFor(partition, shard);
@@ -98,6 +108,6 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
    * CoordinatorStateCheckpointStore#onRound}.
    */
   void onCheckpointRound(int partition) {
-    checkpoints.onRound(partition);
+    disks.apply(partition).checkpoints().onRound(partition);
   }
 }

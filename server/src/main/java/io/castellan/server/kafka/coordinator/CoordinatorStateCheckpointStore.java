@@ -15,8 +15,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores checkpoints that speed up loading the coordinators of an internal topic. A checkpoint
- * holds the latest value of every key in a partition. All checkpoints share one file in the data
- * directory, which is created when a log first holds far more records than keys.
+ * holds the latest value of every key in a partition. The partitions in one log directory share one
+ * file there, which is created when a log first holds far more records than keys.
  *
  * <p>After any failure, the file is deleted and a warning is logged. Coordinators then load from
  * their logs until the next restart.
@@ -123,8 +123,7 @@ public final class CoordinatorStateCheckpointStore implements AutoCloseable {
       CoordinatorCheckpoint checkpoint = checkpointFor(partition);
       long offset = checkpoint.restore(sink);
       if (offset == 0 && checkpoint.exists()) {
-        stalePartitions.add(partition);
-        writer.execute(() -> invalidateIfStale(partition));
+        discard(partition);
       }
       return offset;
     } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
@@ -135,12 +134,21 @@ public final class CoordinatorStateCheckpointStore implements AutoCloseable {
     }
   }
 
+  /** Discards a partition's checkpoint, if it has one. Thread-safe. */
+  public void discard(int partition) {
+    if (!closed && stalePartitions.add(partition)) {
+      writer.execute(() -> invalidateIfStale(partition));
+    }
+  }
+
   private void invalidateIfStale(int partition) {
     if (closed || !stalePartitions.contains(partition)) {
       return;
     }
     try {
-      checkpointFor(partition).invalidate();
+      if (fileExists()) {
+        checkpointFor(partition).invalidate();
+      }
       stalePartitions.remove(partition);
     } catch (RuntimeException | LinkageError | AssertionError | OutOfMemoryError e) {
       disableAfterFailure(e);

@@ -121,6 +121,38 @@ class StalledLogDirectoryTest {
     }
   }
 
+  @Test
+  void coordinatorUsesOnlyLogDirectoryOfItsOwnPartition() throws Exception {
+    try (ThreeBrokerTestCluster cluster =
+        new ThreeBrokerTestCluster(dir, Map.of("offsets.topic.num.partitions", "1"))) {
+      FaultyDisk disk = ThreeBrokerFaultsTest.faultyDisk(cluster);
+      Path first = disk.root().resolve("a");
+      Path second = disk.root().resolve("b");
+      try (Admin admin = cluster.admin()) {
+        // The next new partition goes to the emptier second directory.
+        createTopicIn(admin, "other", BROKER, first);
+        disk.clearOperations();
+        disk.hangWhen(SimulatedFileOperation.below(first));
+        ThreeBrokerTestCluster.createTopic(admin, "__consumer_offsets", BROKER);
+        assertEquals(
+            Map.of(),
+            admin
+                .listConsumerGroupOffsets("group")
+                .partitionsToOffsetAndMetadata()
+                .get(30, TimeUnit.SECONDS));
+        assertEquals(
+            List.of(second.resolve(".castellan_coordinators")),
+            disk.operations().stream()
+                .map(SimulatedFileOperation::path)
+                .filter(path -> path.endsWith(".castellan_coordinators"))
+                .distinct()
+                .toList());
+      } finally {
+        disk.heal();
+      }
+    }
+  }
+
   /**
    * Expects a quick error for a partition on the stalled disk. A new connection is needed, because
    * responses on the old one wait behind the blocked request.

@@ -95,6 +95,21 @@ class CoordinatorStateCheckpointStoreTest {
   }
 
   @Test
+  void discardedCheckpointIsNotRestoredAfterRestart() {
+    append(1, "a", "1");
+    try (CoordinatorStateCheckpointStore checkpoints = open()) {
+      checkpoints.discard(PARTITION);
+      assertFalse(Files.exists(directory.resolve("checkpoints")));
+      checkpoints.update(PARTITION);
+      assertEquals(1, checkpoints.restore(PARTITION, this::onRecord));
+      checkpoints.discard(PARTITION);
+    }
+    try (CoordinatorStateCheckpointStore checkpoints = open()) {
+      assertEquals(0, checkpoints.restore(PARTITION, this::onRecord));
+    }
+  }
+
+  @Test
   void cancellingCheckpointStopsLogReadInMiddleOfBatch() {
     RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
     for (int i = 0; i < 10; i++) {
