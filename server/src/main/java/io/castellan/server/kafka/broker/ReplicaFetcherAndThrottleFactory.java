@@ -53,17 +53,18 @@ final class ReplicaFetcherAndThrottleFactory implements AutoCloseable {
     this.fetchers =
         new ReplicaFetcherManager(
             new ReplicaFetcherConfig(
-                metadataCache.brokerId(),
-                settings.fetchersPerLeader(),
-                settings.fetchWaitMs(),
-                settings.fetchMinBytes(),
-                settings.partitionBytes(),
-                settings.responseBytes(),
-                settings.fetchBackoffMs(),
-                ReplicaFetcherApiVersions.of(
-                    InterBrokerVersion.of(config.controller().interBrokerVersion())),
-                clientConfig,
-                throttle("follower")),
+                    metadataCache.brokerId(),
+                    settings.fetchersPerLeader(),
+                    settings.fetchWaitMs(),
+                    settings.fetchMinBytes(),
+                    settings.partitionBytes(),
+                    settings.responseBytes(),
+                    settings.fetchBackoffMs(),
+                    ReplicaFetcherApiVersions.of(
+                        InterBrokerVersion.of(config.controller().interBrokerVersion())),
+                    clientConfig,
+                    throttle("follower"))
+                .dividedAmong(config.logs().dirs().size()),
             interBroker.eventLoops(),
             (brokerId, loop) ->
                 interBroker.connect(metadataCache.image().broker(brokerId), loop, clientConfig),

@@ -28,4 +28,29 @@ public record ReplicaFetcherConfig(
     int backoffMs,
     ReplicaFetcherApiVersions versions,
     BrokerClientConfig clientConfig,
-    ReplicationThrottle throttle) {}
+    ReplicationThrottle throttle) {
+
+  /**
+   * Returns the config for the fetchers of one of several log directories. Each directory has its
+   * own fetchers, so they share the response size limit. The memory for responses is then what the
+   * same config takes in Apache Kafka, whatever the number of directories.
+   */
+  public ReplicaFetcherConfig dividedAmong(int logDirs) {
+    if (logDirs == 1) {
+      return this;
+    }
+    int responseShare = Math.max(1, maxResponseBytes / logDirs);
+    return new ReplicaFetcherConfig(
+        brokerId,
+        fetchersPerLeader,
+        maxWaitMs,
+        // A minimum above the maximum would make every fetch wait for maxWaitMs.
+        Math.min(minBytes, responseShare),
+        maxPartitionBytes,
+        responseShare,
+        backoffMs,
+        versions,
+        clientConfig,
+        throttle);
+  }
+}
