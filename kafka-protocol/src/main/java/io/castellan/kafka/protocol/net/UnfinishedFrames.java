@@ -16,8 +16,23 @@ import java.util.concurrent.atomic.AtomicLong;
  * only briefly.
  */
 public final class UnfinishedFrames {
+  /**
+   * Counts the bytes of all partial frames. A server with many event loops can supply one that
+   * batches its updates, so that they do not all write to one cache line. Thread-safe.
+   */
+  public interface ByteCounter {
+    /** Adds an amount, which may be negative. */
+    void add(long delta);
+
+    /** Returns the total cheaply. The limit is only as accurate as this value. */
+    long estimate();
+
+    /** Returns the exact total. */
+    long sum();
+  }
+
   private final long maxBytes;
-  private final AtomicLong bytes = new AtomicLong();
+  private final ByteCounter bytes;
   private final Set<KafkaFrameDecoder> decoders = ConcurrentHashMap.newKeySet();
 
   /**
@@ -33,7 +48,13 @@ public final class UnfinishedFrames {
    * @param maxBytes the total size of partial frames above which connections are closed
    */
   public UnfinishedFrames(long maxBytes) {
+    this(maxBytes, new AtomicByteCounter());
+  }
+
+  /** Creates a memory limit that uses the given counter, which must be at zero. */
+  public UnfinishedFrames(long maxBytes, ByteCounter bytes) {
     this.maxBytes = maxBytes;
+    this.bytes = bytes;
   }
 
   /** Returns an instance that does not limit the memory used by partially received frames. */
@@ -43,7 +64,7 @@ public final class UnfinishedFrames {
 
   /** Returns the memory that all partial frames currently use, in bytes. */
   public long bytes() {
-    return bytes.get();
+    return bytes.sum();
   }
 
   /**
@@ -52,7 +73,7 @@ public final class UnfinishedFrames {
    * limit and get connections closed.
    */
   boolean canPreallocate(int frameBytes) {
-    return bytes.get() + frameBytes <= maxBytes / 8;
+    return bytes.estimate() + frameBytes <= maxBytes / 8;
   }
 
   void register(KafkaFrameDecoder decoder) {
@@ -69,8 +90,10 @@ public final class UnfinishedFrames {
    * The task does nothing if the total is back within the limit when it runs.
    */
   void add(int deltaBytes) {
-    if (bytes.addAndGet(deltaBytes) > maxBytes
-        && deltaBytes > 0
+    bytes.add(deltaBytes);
+    if (deltaBytes > 0
+        && bytes.estimate() > maxBytes
+        && bytes.sum() > maxBytes
         && checkPending.compareAndSet(false, true)) {
       KafkaFrameDecoder largest = null;
       for (KafkaFrameDecoder decoder : decoders) {
@@ -93,11 +116,30 @@ public final class UnfinishedFrames {
    */
   void check(int heldBytes) {
     checkPending.set(false);
-    long totalBytes = bytes.get();
+    long totalBytes = bytes.sum();
     if (totalBytes > maxBytes && heldBytes > 0) {
       throw new DecodeException(
           "Memory limit for partially received frames exceeded: all connections hold %d bytes (limit %d), this connection holds %d"
               .formatted(totalBytes, maxBytes, heldBytes));
+    }
+  }
+
+  private static final class AtomicByteCounter implements ByteCounter {
+    private final AtomicLong total = new AtomicLong();
+
+    @Override
+    public void add(long delta) {
+      total.addAndGet(delta);
+    }
+
+    @Override
+    public long estimate() {
+      return total.get();
+    }
+
+    @Override
+    public long sum() {
+      return total.get();
     }
   }
 }

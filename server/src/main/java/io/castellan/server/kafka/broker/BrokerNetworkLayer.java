@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 
-import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.SocketLimits;
@@ -10,6 +9,7 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.Authorizer;
+import io.castellan.server.kafka.network.BatchedPartialFrameCounter;
 import io.castellan.server.kafka.network.ClientRequestStartupBarrier;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
@@ -81,7 +81,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
         new QueuedProduceRequestLimiter(
             sockets.queuedMaxRequests(),
             sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
-        new UnfinishedFrames(directMemoryShare),
+        BatchedPartialFrameCounter.newLimit(directMemoryShare),
         new SocketServerMetrics(),
         advertisedChecker,
         startupGate,

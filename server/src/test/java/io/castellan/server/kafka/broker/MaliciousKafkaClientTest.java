@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.net.UnfinishedFrames;
+import io.castellan.server.kafka.network.BatchedPartialFrameCounter;
 import io.castellan.server.kafka.network.ConnectionQuotas;
 import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
 import io.castellan.server.kafka.network.SharedKafkaListenerState;
@@ -145,7 +146,7 @@ class MaliciousKafkaClientTest {
 
   @Test
   void totalMemoryOfLargeIncompleteFramesIsBounded() throws Exception {
-    UnfinishedFrames unfinished = new UnfinishedFrames(64 << 20);
+    UnfinishedFrames unfinished = BatchedPartialFrameCounter.newLimit(64 << 20);
     SharedKafkaListenerState listenerContext =
         SharedKafkaListenerState.of(
             ConnectionQuotas.none(), QueuedProduceRequestLimiter.unbounded(), unfinished);
