@@ -19,4 +19,21 @@ public final class EmbeddedModeFlag {
   public static boolean isEnabled() {
     return enabled;
   }
+
+  /**
+   * Returns whether the application's JVM is exiting. The test kit then deletes the files of any
+   * server that is still running, so missing files are not a disk failure.
+   */
+  public static boolean isHostJvmExiting() {
+    if (!enabled) {
+      return false;
+    }
+    try {
+      // The current thread is no shutdown hook, so this call only tests whether hooks have started.
+      Runtime.getRuntime().removeShutdownHook(Thread.currentThread());
+      return false;
+    } catch (IllegalStateException shutdownInProgress) {
+      return true;
+    }
+  }
 }

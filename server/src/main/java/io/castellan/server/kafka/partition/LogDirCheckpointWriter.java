@@ -3,6 +3,7 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.kafka.log.LogCheckpointOffsets;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -124,6 +125,9 @@ final class LogDirCheckpointWriter {
   void writeHighWatermarks() {
     lane.execute(
         () -> {
+          if (EmbeddedModeFlag.isHostJvmExiting()) {
+            return;
+          }
           write(() -> directory.restoreMeta(lane.clock().wallClockMs()));
           if (directory.checkpoints().isFileMissing()) {
             log.warn(
@@ -185,7 +189,7 @@ final class LogDirCheckpointWriter {
    * is then still intact.
    */
   private boolean write(Runnable writer) {
-    if (logManager.directories().isOffline(directory)) {
+    if (logManager.directories().isOffline(directory) || EmbeddedModeFlag.isHostJvmExiting()) {
       return true;
     }
     try {

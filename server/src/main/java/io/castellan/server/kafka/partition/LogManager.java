@@ -8,6 +8,7 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -272,6 +273,9 @@ public final class LogManager implements AutoCloseable {
    * exists is not a disk failure; its log is repaired instead.
    */
   public void onDiskFailure(LogDirectory directory, StorageException cause) {
+    if (cause.isMissing() && EmbeddedModeFlag.isHostJvmExiting()) {
+      return;
+    }
     if (cause.isMissing() && directory.isInPlace()) {
       log.warn(
           "A file in a partition directory was deleted while the broker was running; repairing that"
