@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /** Looks up offsets by time with ListOffsets, sending one request to each partition leader. */
@@ -63,17 +64,28 @@ public final class PartitionOffsetLookup {
       long timestamp,
       byte isolationLevel,
       Consumer<String> onFailure) {
-    Map<PartitionId, Integer> leaders = leaders(topics);
-    Map<PartitionId, Long> timestamps = new HashMap<>();
-    leaders.keySet().forEach(partition -> timestamps.put(partition, timestamp));
+    RequestBatch batch = new RequestBatch();
+    for (Metadata.Response.Topic topic : topics) {
+      for (Metadata.Response.Partition partition : topic.partitions()) {
+        if (partition.leaderId() >= 0) {
+          batch.add(
+              partition.leaderId(),
+              String.valueOf(topic.name()),
+              partition.partitionIndex(),
+              timestamp);
+        }
+      }
+    }
     Map<PartitionId, Long> offsets = new HashMap<>();
-    search(kafka, leaders, timestamps, isolationLevel, onFailure)
-        .forEach(
-            (partition, found) -> {
-              if (found.offset() >= 0) {
-                offsets.put(partition, found.offset());
-              }
-            });
+    batch.send(
+        kafka,
+        isolationLevel,
+        (partition, found) -> {
+          if (found.offset() >= 0) {
+            offsets.put(partition, found.offset());
+          }
+        },
+        onFailure);
     return offsets;
   }
 
@@ -104,42 +116,51 @@ public final class PartitionOffsetLookup {
       Map<PartitionId, Integer> leaders,
       Map<PartitionId, Long> timestamps,
       Consumer<String> onFailure) {
-    return search(kafka, leaders, timestamps, READ_UNCOMMITTED, onFailure);
-  }
-
-  private static Map<PartitionId, OffsetAndTimestamp> search(
-      KafkaClusterClient kafka,
-      Map<PartitionId, Integer> leaders,
-      Map<PartitionId, Long> timestamps,
-      byte isolationLevel,
-      Consumer<String> onFailure) {
-    Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader = new TreeMap<>();
+    RequestBatch batch = new RequestBatch();
     timestamps.forEach(
         (partition, timestamp) -> {
           Integer leader = leaders.get(partition);
           if (leader != null) {
-            byLeader
-                .computeIfAbsent(leader, id -> new HashMap<>())
-                .computeIfAbsent(partition.topic(), name -> new ArrayList<>())
-                .add(new ListOffsets.Request.Partition(partition.partition(), -1, timestamp, 1));
+            batch.add(leader, partition.topic(), partition.partition(), timestamp);
           }
         });
-    Map<Integer, UnsentKafkaApiCall<?, ListOffsets.Response>> calls = new TreeMap<>();
-    byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions, isolationLevel)));
-
     Map<PartitionId, OffsetAndTimestamp> found = new HashMap<>();
-    for (ListOffsets.Response response : kafka.sendToEach(calls, onFailure).values()) {
-      for (ListOffsets.Response.TopicResponse topic : response.topics()) {
-        for (ListOffsets.Response.PartitionResponse partition : topic.partitions()) {
-          if (partition.errorCode() == 0) {
-            found.put(
-                new PartitionId(topic.name(), partition.partitionIndex()),
-                new OffsetAndTimestamp(partition.offset(), partition.timestamp()));
+    batch.send(kafka, READ_UNCOMMITTED, found::put, onFailure);
+    return found;
+  }
+
+  /** The partitions to look up, grouped into one ListOffsets request per leader. */
+  private static final class RequestBatch {
+    private final Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader =
+        new HashMap<>();
+
+    void add(int leader, String topic, int partition, long timestamp) {
+      byLeader
+          .computeIfAbsent(leader, id -> new HashMap<>())
+          .computeIfAbsent(topic, name -> new ArrayList<>())
+          .add(new ListOffsets.Request.Partition(partition, -1, timestamp, 1));
+    }
+
+    /** Sends the requests, and passes on the result of each partition that has no error. */
+    void send(
+        KafkaClusterClient kafka,
+        byte isolationLevel,
+        BiConsumer<PartitionId, OffsetAndTimestamp> onResult,
+        Consumer<String> onFailure) {
+      Map<Integer, UnsentKafkaApiCall<?, ListOffsets.Response>> calls = new TreeMap<>();
+      byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions, isolationLevel)));
+      for (ListOffsets.Response response : kafka.sendToEach(calls, onFailure).values()) {
+        for (ListOffsets.Response.TopicResponse topic : response.topics()) {
+          for (ListOffsets.Response.PartitionResponse partition : topic.partitions()) {
+            if (partition.errorCode() == 0) {
+              onResult.accept(
+                  new PartitionId(topic.name(), partition.partitionIndex()),
+                  new OffsetAndTimestamp(partition.offset(), partition.timestamp()));
+            }
           }
         }
       }
     }
-    return found;
   }
 
   private static UnsentKafkaApiCall<?, ListOffsets.Response> call(
