@@ -8,12 +8,15 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.IntStream;
 
 /**
  * Measures what an enabled console costs while nobody has it open.
@@ -63,10 +66,46 @@ final class IdleWebConsoleOverheadBenchmark {
       return values;
     }
 
+    /** Returns a supplier of the CPU seconds that each server has used since this call. */
+    Supplier<Map<Variant, Double>> startMeasuringCpuWithoutJit() {
+      Map<String, ThreadCpuSnapshot> before = new HashMap<>();
+      servers.values().forEach(server -> before.put(server.name(), threadCpu(server)));
+      return () ->
+          measure(
+              server ->
+                  threadCpu(server)
+                      .secondsSince(Objects.requireNonNull(before.get(server.name()))));
+    }
+
+    private static ThreadCpuSnapshot threadCpu(BenchmarkTarget server) {
+      return ThreadCpuSnapshot.of(server.servers().kafka().pid());
+    }
+
     @Override
     public void close() {
       servers.values().forEach(server -> server.servers().kafka().kill());
       workspace.close();
+    }
+  }
+
+  /** The CPU seconds that each server of a round used to receive the same records. */
+  private record ProduceCpu(
+      double gigabytes, Map<Variant, Double> total, Map<Variant, Double> withoutJit) {
+    Map<Variant, Double> perGigabyte(Map<Variant, Double> seconds) {
+      Map<Variant, Double> costs = new EnumMap<>(seconds);
+      costs.replaceAll((variant, cpu) -> cpu / gigabytes);
+      return costs;
+    }
+
+    /**
+     * Adds each server's extra idle CPU time to the same baseline: the produce CPU time without a
+     * console. The result leaves out the variation of the produce path between JVMs.
+     */
+    Map<Variant, Double> baselinePlus(Map<Variant, Double> idleSeconds) {
+      double baseline = value(withoutJit, Variant.DISABLED) - value(idleSeconds, Variant.DISABLED);
+      Map<Variant, Double> seconds = new EnumMap<>(idleSeconds);
+      seconds.replaceAll((variant, idle) -> baseline + idle);
+      return perGigabyte(seconds);
     }
   }
 
@@ -89,14 +128,15 @@ final class IdleWebConsoleOverheadBenchmark {
         startOrder(i).forEach(round::start);
       }
       measureMemory(rounds);
-      List<Map<Variant, Double>> produceCosts = new ArrayList<>();
+      List<Map<Variant, Double>> idleSeconds = idleCpu(rounds);
+      List<ProduceCpu> produceCosts = new ArrayList<>();
       while (!rounds.isEmpty()) {
         // Close each round when it is done, to free its disk space for the next one.
         try (Round round = rounds.remove(0)) {
           produceCosts.add(produceCpu(round));
         }
       }
-      print("produce, server CPU s/GB", 1.02, produceCosts);
+      printProduceCpu(produceCosts, idleSeconds);
     } finally {
       rounds.forEach(Round::close);
     }
@@ -139,18 +179,44 @@ final class IdleWebConsoleOverheadBenchmark {
         rounds.stream().map(round -> round.measure(BenchmarkTarget::residentMib)).toList());
   }
 
+  /** Measures one sampling interval without clients, which includes one history sample. */
+  private static List<Map<Variant, Double>> idleCpu(List<Round> rounds) {
+    List<Supplier<Map<Variant, Double>>> measurements =
+        rounds.stream().map(Round::startMeasuringCpuWithoutJit).toList();
+    BenchmarkMain.sleep(SAMPLE_INTERVAL);
+    return measurements.stream().map(Supplier::get).toList();
+  }
+
+  private static void printProduceCpu(
+      List<ProduceCpu> rounds, List<Map<Variant, Double>> idleSeconds) {
+    print(
+        "produce, server CPU s/GB",
+        1.02,
+        rounds.stream().map(cpu -> cpu.perGigabyte(cpu.total())).toList());
+    print(
+        "  without the JIT compiler's threads",
+        1.02,
+        rounds.stream().map(cpu -> cpu.perGigabyte(cpu.withoutJit())).toList());
+    print(
+        "  disabled, plus the extra idle CPU",
+        1.02,
+        IntStream.range(0, rounds.size())
+            .mapToObj(i -> rounds.get(i).baselinePlus(idleSeconds.get(i)))
+            .toList());
+  }
+
   /**
    * Loads a round's servers at the same time, so that other activity on the machine affects them
    * equally. The measurement lasts one sampling interval, and so includes one history sample.
    */
-  private Map<Variant, Double> produceCpu(Round round) {
+  private ProduceCpu produceCpu(Round round) {
     produce(round, WARM_UP);
     Map<Variant, Double> before = round.measure(IdleWebConsoleOverheadBenchmark::cpuSeconds);
+    Supplier<Map<Variant, Double>> withoutJit = round.startMeasuringCpuWithoutJit();
     double gigabytes = produce(round, SAMPLE_INTERVAL) / 1e9;
     Map<Variant, Double> costs = round.measure(IdleWebConsoleOverheadBenchmark::cpuSeconds);
     before.forEach((variant, cpu) -> costs.merge(variant, cpu, (end, start) -> end - start));
-    costs.replaceAll((variant, cpu) -> cpu / gigabytes);
-    return costs;
+    return new ProduceCpu(gigabytes, costs, withoutJit.get());
   }
 
   private static double cpuSeconds(BenchmarkTarget server) {
