@@ -120,9 +120,8 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
     }
     // Loading a partition that is no longer hosted fails without touching a disk.
     CoordinatorDiskAccess noDisk = new CoordinatorDiskAccess(maintenanceLane, none);
-    // A moved log has lost its cleaner offset. Without it, a checkpoint left from an earlier stay
-    // in
-    // that directory could seem valid although compaction has since removed later tombstones.
+    // A moved log has lost its cleaner offset. Without it, an old checkpoint in the destination
+    // could seem valid although compaction has since removed later tombstones.
     directories.addMoveListener(
         (moved, destination) -> {
           if (moved.topic().equals(topic)) {
