@@ -1,6 +1,7 @@
 package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.CompactedTopicTestDataWriter;
@@ -74,8 +75,26 @@ class CompactionParityTest {
     assertEquals(expected.get(0), actual.get(0), "first pass, seed " + seed);
     assertEquals(expected.get(1), actual.get(1), "second pass, seed " + seed);
     assertTrue(actual.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
-    assertTrue(
-        actual.get(1).size() < actual.get(0).size(), "tombstones were removed, seed " + seed);
+    List<String> tombstones = tombstonesWithDeleteHorizon(actual.get(0));
+    assertFalse(tombstones.isEmpty(), "the first pass kept tombstones, seed " + seed);
+    assertEquals(
+        List.of(),
+        tombstones.stream().filter(actual.get(1)::contains).toList(),
+        "tombstones left after the second pass, seed " + seed);
+  }
+
+  /** Returns the lines of a dump for the tombstones that the next cleaner pass must remove. */
+  private static List<String> tombstonesWithDeleteHorizon(List<String> dump) {
+    List<String> tombstones = new ArrayList<>();
+    boolean hasHorizon = false;
+    for (String line : dump) {
+      if (line.startsWith(" batch ")) {
+        hasHorizon = line.contains(" horizon true ");
+      } else if (hasHorizon && line.endsWith(" = null")) {
+        tombstones.add(line);
+      }
+    }
+    return tombstones;
   }
 
   /**
