@@ -7,7 +7,6 @@ import io.netty.channel.IoEventLoop;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
-import io.netty.channel.SingleThreadIoEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollServerSocketChannel;
 import io.netty.channel.epoll.EpollSocketChannel;
@@ -15,7 +14,6 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.channel.socket.nio.NioServerSocketChannel;
 import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.util.concurrent.DefaultThreadFactory;
-import io.netty.util.concurrent.RejectedExecutionHandlers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -124,13 +122,7 @@ public record NettyTransport(
 
     @Override
     protected IoEventLoop newChild(Executor executor, IoHandlerFactory io, Object... args) {
-      return new SingleThreadIoEventLoop(
-          this,
-          executor,
-          io,
-          Integer.MAX_VALUE,
-          RejectedExecutionHandlers.reject(),
-          MAX_TASK_TIME_MS);
+      return new ChannelClosingEventLoop(this, executor, io, MAX_TASK_TIME_MS);
     }
   }
 
