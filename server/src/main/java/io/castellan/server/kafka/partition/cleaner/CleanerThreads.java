@@ -9,7 +9,9 @@ import io.castellan.server.kafka.partition.Throttler;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 
@@ -27,6 +29,7 @@ final class CleanerThreads implements AutoCloseable {
   private final Lane managerLane;
   private final LogCleanerManager manager;
   private final List<Throttler> throttlers = new ArrayList<>();
+  private final Map<Lane, LogCleanerBuffers> buffers = new HashMap<>();
   private int activeCompactions;
   private Runnable onIdle = () -> {};
 
@@ -67,6 +70,7 @@ final class CleanerThreads implements AutoCloseable {
       LogCleanerBuffers resources =
           new LogCleanerBuffers(
               config.limits(), count -> onBytes(throttler, count), throttler::isStopped);
+      buffers.put(lane, resources);
       managerLane.execute(() -> findWork(lane, resources, throttler));
     }
     lanes.start();
@@ -161,6 +165,9 @@ final class CleanerThreads implements AutoCloseable {
     if (stats.threads.equals(lanes.all())) {
       stats.threads = List.of();
     }
+    // A compaction that is waiting for a storage lane never resumes, so it cannot free its buffers.
+    // Free them on their own lane, which may still be blocked in a read after close() returns.
+    buffers.forEach((lane, resources) -> lane.execute(resources::close));
     lanes.close();
   }
 }
