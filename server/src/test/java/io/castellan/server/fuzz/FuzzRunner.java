@@ -8,6 +8,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxy;
 import ch.qos.logback.core.AppenderBase;
 import com.sun.management.ThreadMXBean;
+import io.netty.util.concurrent.FastThreadLocal;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Files;
@@ -99,6 +100,8 @@ final class FuzzRunner implements AutoCloseable {
     logger.setLevel(previousLevel);
     logger.setAdditive(true);
     logger.detachAppender(bugDetector);
+    // Unlike the server's threads, a test thread does not free its decompression buffer on exit.
+    FastThreadLocal.removeAll();
   }
 
   private final class BugDetector extends AppenderBase<ILoggingEvent> {

@@ -91,6 +91,11 @@ class KafkaConnectionTest {
 
   @AfterEach
   void close() {
+    // A coordinator completes every request sooner or later, which releases the request's frame.
+    joins.forEach(
+        join ->
+            join.send(new JoinGroup.Response(0, (short) 0, 1, null, "", "", false, "", List.of())));
+    syncs.forEach(sync -> sync.send(syncResponse(0)));
     connection.finishAndReleaseAll();
   }
 

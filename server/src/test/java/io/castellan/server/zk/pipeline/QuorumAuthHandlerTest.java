@@ -57,10 +57,13 @@ class QuorumAuthHandlerTest {
     if (data == null) {
       return false;
     }
-    while (data.isReadable() && to.isOpen()) {
-      to.writeInbound(data.readRetainedSlice(1));
+    try {
+      while (data.isReadable() && to.isOpen()) {
+        to.writeInbound(data.readRetainedSlice(1));
+      }
+    } finally {
+      data.release();
     }
-    data.release();
     return true;
   }
 
