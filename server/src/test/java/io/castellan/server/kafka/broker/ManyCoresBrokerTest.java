@@ -8,29 +8,56 @@ import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Tests that a broker with the thread counts of a 64-core machine spreads its work evenly. */
+/** Tests that a broker with the default config on a 64-core machine spreads its work evenly. */
 class ManyCoresBrokerTest {
-  private static final String EVENT_LOOPS_PROPERTY = "castellan.network.threads";
   private static final int EVENT_LOOPS = 63;
   private static final int STORAGE_LANES = 32;
 
-  @TempDir Path dir;
-
   @Test
-  void threadsStartOnDemandAndShareConnectionsAndPartitionsEvenly() throws Exception {
+  void threadsStartOnDemandAndShareConnectionsAndPartitionsEvenly(@TempDir Path dir)
+      throws Exception {
+    Path output = dir.resolve("output.log");
+    Process java =
+        new ProcessBuilder(
+                Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                "-XX:ActiveProcessorCount=64",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:CICompilerCount=1",
+                "-XX:+UseSerialGC",
+                "-Dcastellan.fork=" + System.getProperty("castellan.fork", "1"),
+                "-cp",
+                System.getProperty("java.class.path"),
+                ManyCoresBrokerTest.class.getName(),
+                dir.toString())
+            .redirectErrorStream(true)
+            .redirectOutput(output.toFile())
+            .start();
+    try {
+      boolean passed = java.waitFor(2, TimeUnit.MINUTES) && java.exitValue() == 0;
+      assertTrue(passed, Files.readString(output));
+    } finally {
+      java.destroyForcibly();
+    }
+  }
+
+  /** Runs the checks in the JVM that has 64 cores. Takes the data directory. */
+  public static void main(String[] arguments) throws Exception {
     Set<Thread> before = Thread.getAllStackTraces().keySet();
-    try (SingleBrokerTestCluster cluster = start()) {
+    try (SingleBrokerTestCluster cluster =
+        new SingleBrokerTestCluster(Path.of(arguments[0]), Map.of())) {
       assertEquals(0, countThreads("storage-", before));
       assertTrue(countThreads("kafka-\\d+-", before) < EVENT_LOOPS / 4);
 
@@ -65,27 +92,6 @@ class ManyCoresBrokerTest {
         admin.createTopics(List.of(new NewTopic("t", STORAGE_LANES, (short) 1))).all().get();
       }
       ThreeBrokerTestCluster.await(() -> countThreads("storage-", before) == STORAGE_LANES);
-    }
-  }
-
-  /**
-   * Starts the broker with the event loop count from its config. The build sets a system property
-   * that would override that count, so the property is cleared during startup.
-   */
-  private SingleBrokerTestCluster start() throws Exception {
-    String property = System.clearProperty(EVENT_LOOPS_PROPERTY);
-    try {
-      return new SingleBrokerTestCluster(
-          dir,
-          Map.of(
-              EVENT_LOOPS_PROPERTY,
-              Integer.toString(EVENT_LOOPS),
-              "castellan.storage.threads.per.data.dir",
-              Integer.toString(STORAGE_LANES)));
-    } finally {
-      if (property != null) {
-        System.setProperty(EVENT_LOOPS_PROPERTY, property);
-      }
     }
   }
 
