@@ -17,7 +17,6 @@ import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import org.slf4j.Logger;
@@ -185,7 +184,7 @@ public final class WebConsoleHttpServer implements AutoCloseable {
 
   private void scrape(HttpRequestAndResponder request) {
     PrometheusScrapeBody body = PrometheusExposition.scrape(servers.metrics());
-    request.respond(200, PrometheusExposition.CONTENT_TYPE, Map.of(), body.chunks());
+    request.respondInChunks(PrometheusExposition.CONTENT_TYPE, body.chunks());
   }
 
   private static void submit(

@@ -29,7 +29,9 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayDeque;
+import java.util.Collections;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import javax.net.ssl.SSLPeerUnverifiedException;
@@ -240,11 +242,29 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
           var response =
               new DefaultFullHttpResponse(
                   HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(status), content);
-          boolean keepAlive =
-              setHeaders(requestContext, response, contentType, headers, content.readableBytes());
+          HttpUtil.setContentLength(response, content.readableBytes());
+          boolean keepAlive = setHeaders(requestContext, response, contentType, headers);
           afterWrite(requestContext, channel.writeAndFlush(response), keepAlive);
         },
         content::release);
+  }
+
+  void respondInChunks(
+      HttpRequestAndResponder requestContext, String contentType, Iterator<byte[]> chunks) {
+    runOnEventLoop(
+        requestContext,
+        () -> {
+          var response = new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+          HttpUtil.setTransferEncodingChunked(response, requestContext.supportsChunkedEncoding());
+          boolean keepAlive = setHeaders(requestContext, response, contentType, Map.of());
+          channel.write(response);
+          boolean isHead = requestContext.method().equals(HttpMethod.HEAD.name());
+          afterWrite(
+              requestContext,
+              ChunkedHttpBodyWriter.write(channel, isHead ? Collections.emptyIterator() : chunks),
+              keepAlive);
+        },
+        () -> {});
   }
 
   void respondWithFile(
@@ -260,7 +280,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             long size = fileChannel.size();
             HttpResponse response =
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
-            boolean keepAlive = setHeaders(requestContext, response, contentType, headers, size);
+            HttpUtil.setContentLength(response, size);
+            boolean keepAlive = setHeaders(requestContext, response, contentType, headers);
             channel.write(response);
             if (requestContext.method().equals(HttpMethod.HEAD.name())) {
               fileChannel.close();
@@ -289,8 +310,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       HttpRequestAndResponder requestContext,
       HttpResponse response,
       @Nullable String contentType,
-      Map<String, ?> headers,
-      long contentBytes) {
+      Map<String, ?> headers) {
     headers.forEach(
         (name, value) ->
             response
@@ -299,11 +319,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (contentType != null) {
       response.headers().set(HttpHeaderNames.CONTENT_TYPE, contentType);
     }
-    HttpUtil.setContentLength(response, contentBytes);
     if (tls() != null) {
       response.headers().set("Strict-Transport-Security", STRICT_TRANSPORT);
     }
-    boolean keepAlive = requestContext.keepAlive() && bodyEnded;
+    // Without a length or chunked encoding, the end of the connection marks the end of the body.
+    boolean isDelimited =
+        HttpUtil.isContentLengthSet(response) || HttpUtil.isTransferEncodingChunked(response);
+    boolean keepAlive = requestContext.keepAlive() && bodyEnded && isDelimited;
     HttpUtil.setKeepAlive(response.headers(), HttpVersion.HTTP_1_1, keepAlive);
     return keepAlive;
   }

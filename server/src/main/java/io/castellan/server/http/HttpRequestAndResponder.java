@@ -4,9 +4,11 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
+import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import javax.security.auth.x500.X500Principal;
@@ -98,6 +100,10 @@ public final class HttpRequestAndResponder {
     return HttpUtil.isKeepAlive(request);
   }
 
+  boolean supportsChunkedEncoding() {
+    return request.protocolVersion().compareTo(HttpVersion.HTTP_1_1) >= 0;
+  }
+
   boolean expectsContinue() {
     return HttpUtil.is100ContinueExpected(request);
   }
@@ -135,11 +141,13 @@ public final class HttpRequestAndResponder {
     connection.respond(this, status, contentType, headers, Unpooled.wrappedBuffer(body));
   }
 
-  /** Sends a response whose body is the concatenation of the given byte arrays. */
-  public void respond(
-      int status, @Nullable String contentType, Map<String, ?> headers, List<byte[]> chunks) {
-    ByteBuf body = Unpooled.wrappedBuffer(chunks.toArray(byte[][]::new));
-    connection.respond(this, status, contentType, headers, body);
+  /**
+   * Sends a successful response whose body is generated as the client reads it.
+   *
+   * @param chunks the parts of the body; it is called off the event loop, but must not block
+   */
+  public void respondInChunks(String contentType, Iterator<byte[]> chunks) {
+    connection.respondInChunks(this, contentType, chunks);
   }
 
   /** Sends a file's current contents as the response. */

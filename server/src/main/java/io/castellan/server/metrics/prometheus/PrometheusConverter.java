@@ -71,14 +71,19 @@ final class PrometheusConverter {
 
   private static void addNumbers(
       PrometheusTextFormatWriter.Family target, MetricsSnapshot.Family family) {
-    for (MetricsSnapshot.Sample sample : family.samples()) {
-      Object value = sample.value();
-      target.add(
-          sample.labels(),
-          value instanceof ThreadUtilizationSample share
-              ? share.ratio()
-              : ((Number) value).doubleValue());
+    if (family.samples().size() > 1) {
+      target.addLazily(family.samples(), PrometheusConverter::number);
+    } else {
+      // This may be a slow gauge, which concurrent scrapes should evaluate only once.
+      family.samples().forEach(sample -> target.add(sample.labels(), number(sample)));
     }
+  }
+
+  private static double number(MetricsSnapshot.Sample sample) {
+    Object value = sample.value();
+    return value instanceof ThreadUtilizationSample share
+        ? share.ratio()
+        : ((Number) value).doubleValue();
   }
 
   /**

@@ -7,7 +7,6 @@ import io.castellan.server.net.BlockingTaskThreadPools;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +19,6 @@ public final class PrometheusEndpoint implements AutoCloseable {
 
   private static final String PATH = "/metrics";
   private static final long IDLE_TIMEOUT_MS = 30_000;
-  private static final int OK = 200;
   private static final int NOT_FOUND = 404;
   private static final int METHOD_NOT_ALLOWED = 405;
   private static final int INTERNAL_SERVER_ERROR = 500;
@@ -70,7 +68,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
             .whenComplete(
                 (body, failure) -> {
                   if (failure == null) {
-                    request.respond(OK, PrometheusExposition.CONTENT_TYPE, Map.of(), body.chunks());
+                    request.respondInChunks(PrometheusExposition.CONTENT_TYPE, body.chunks());
                   } else {
                     log.error("Failed to read the metrics for a Prometheus scrape", failure);
                     request.respond(INTERNAL_SERVER_ERROR, null, "");
@@ -79,7 +77,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
   }
 
   /**
-   * Returns the body for a scrape. Concurrent scrapes share one, because building it takes tens of
+   * Returns the body for a scrape. Concurrent scrapes share one, because its snapshot takes
    * megabytes of heap on a large broker, and anyone who reaches the port can send many requests.
    */
   synchronized CompletableFuture<PrometheusScrapeBody> response() {

@@ -1,11 +1,13 @@
 package io.castellan.server.metrics.prometheus;
 
 import io.castellan.server.metrics.MetricLabels;
-import java.nio.charset.StandardCharsets;
+import io.castellan.server.metrics.MetricsSnapshot.Sample;
+import io.castellan.server.metrics.prometheus.PrometheusScrapeBody.Section;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToDoubleFunction;
 
 /**
  * Collects the metric families of one scrape and writes them in Prometheus text format 0.0.4. The
@@ -19,18 +21,14 @@ final class PrometheusTextFormatWriter {
    */
   private static final double MIN_WITH_EXPONENT = 1e7;
 
-  /**
-   * The length at which a family's text is encoded and stored. A scrape can be tens of megabytes,
-   * and one growing buffer would need several times that much heap.
-   */
-  private static final int CHUNK_CHARS = 64 * 1024;
-
   private final Map<String, Family> families = new LinkedHashMap<>();
 
   /** A Prometheus metric family: all samples that are listed under one {@code # TYPE} line. */
   static final class Family {
     private final String name;
-    private final List<byte[]> chunks = new ArrayList<>();
+    private final List<Section> sections = new ArrayList<>();
+
+    /** The lines that were added after the last section. */
     private final StringBuilder text = new StringBuilder();
 
     private Family(String name, String help, String type) {
@@ -48,20 +46,44 @@ final class PrometheusTextFormatWriter {
      * {@code _count}.
      */
     void add(String suffix, MetricLabels labels, double value) {
-      text.append(name).append(suffix);
-      if (!labels.isEmpty()) {
-        appendLabels(text, labels.namesAndValues());
-      }
-      appendNumber(text.append(' '), value);
-      text.append('\n');
-      if (text.length() >= CHUNK_CHARS) {
-        endChunk();
-      }
+      appendLabelsAndValue(text.append(name).append(suffix), labels, value);
     }
 
-    private void endChunk() {
-      chunks.add(text.toString().getBytes(StandardCharsets.UTF_8));
+    /** Adds samples that are not formatted until they are sent. The list must not change. */
+    void addLazily(List<Sample> samples, ToDoubleFunction<Sample> value) {
+      endText();
+      sections.add(new SampleSection(name, samples, value));
+    }
+
+    private void endText() {
+      sections.add(new TextSection(text.toString()));
       text.setLength(0);
+    }
+  }
+
+  private record TextSection(String lines) implements Section {
+    @Override
+    public int size() {
+      return lines.isEmpty() ? 0 : 1;
+    }
+
+    @Override
+    public void appendEntry(int index, StringBuilder text) {
+      text.append(lines);
+    }
+  }
+
+  private record SampleSection(String name, List<Sample> samples, ToDoubleFunction<Sample> value)
+      implements Section {
+    @Override
+    public int size() {
+      return samples.size();
+    }
+
+    @Override
+    public void appendEntry(int index, StringBuilder text) {
+      Sample sample = samples.get(index);
+      appendLabelsAndValue(text.append(name), sample.labels(), value.applyAsDouble(sample));
     }
   }
 
@@ -86,12 +108,20 @@ final class PrometheusTextFormatWriter {
   }
 
   PrometheusScrapeBody toBody() {
-    List<byte[]> chunks = new ArrayList<>();
+    List<Section> sections = new ArrayList<>();
     for (Family family : families.values()) {
-      family.endChunk();
-      chunks.addAll(family.chunks);
+      family.endText();
+      sections.addAll(family.sections);
     }
-    return new PrometheusScrapeBody(chunks);
+    return new PrometheusScrapeBody(sections);
+  }
+
+  private static void appendLabelsAndValue(StringBuilder text, MetricLabels labels, double value) {
+    if (!labels.isEmpty()) {
+      appendLabels(text, labels.namesAndValues());
+    }
+    appendNumber(text.append(' '), value);
+    text.append('\n');
   }
 
   private static void appendLabels(StringBuilder text, List<String> namesAndValues) {
