@@ -90,7 +90,8 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
     return port;
   }
 
-  boolean isLooking() {
+  @Override
+  public boolean isLooking() {
     return election.state() == PeerState.LOOKING;
   }
 

@@ -51,6 +51,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
   private final Map<Long, ChannelHandlerContext> connections = new HashMap<>();
   private final Map<Long, ElectionMessage> lastSent = new HashMap<>();
   private final Set<Long> connecting = new HashSet<>();
+  private final Set<Long> connectRetryScheduled = new HashSet<>();
 
   /** For each server, the time of the last attempt to reconnect to it after a lost connection. */
   private final Map<Long, Long> lastReconnectMs = new HashMap<>();
@@ -76,6 +77,9 @@ public final class ElectionConnectionManager implements AutoCloseable {
 
     /** Called when a server could not be reached at any of its addresses. */
     void onUnreachable(long serverId);
+
+    /** Returns whether this server is still looking for a leader. */
+    boolean isLooking();
   }
 
   public ElectionConnectionManager(
@@ -242,6 +246,7 @@ public final class ElectionConnectionManager implements AutoCloseable {
             connecting.remove(to);
             connectBackDetector.clear(to);
             forgetUnknownServer(to);
+            scheduleConnectRetry(to);
             if (addresses.onUnreachable(to)) {
               listener.onUnreachable(to);
             }
@@ -271,6 +276,24 @@ public final class ElectionConnectionManager implements AutoCloseable {
             onConnectBackRequested(to);
           }
         });
+  }
+
+  /**
+   * Retries a failed connection attempt for as long as the election lasts. The interval between
+   * resent notifications backs off to a minute. Waiting for the next one would leave the ensemble
+   * without a leader for that long after a network partition has healed.
+   */
+  private void scheduleConnectRetry(long to) {
+    if (addresses.isMember(to) && connectRetryScheduled.add(to)) {
+      lane.schedule(
+          RECONNECT_BACKOFF_MS,
+          () -> {
+            connectRetryScheduled.remove(to);
+            if (listener.isLooking() && !connections.containsKey(to)) {
+              connect(to);
+            }
+          });
+    }
   }
 
   /** Logs an error if a server with a higher ID repeatedly fails to connect back. */

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.quorum.election;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
@@ -41,6 +42,7 @@ class ElectionConnectionManagerTest {
   private final Lane lane =
       new Lane("test", 1, new SkippingClock(), (of, cause) -> failure.set(cause));
   private int votes;
+  private int failedConnects;
 
   private static byte[] bytes(Consumer<JuteWriter> body) {
     var out = Unpooled.buffer();
@@ -111,6 +113,39 @@ class ElectionConnectionManagerTest {
     assertNull(failure.get());
   }
 
+  @Test
+  void deliversVoteWithoutResendOnceUnreachablePeerIsBack() throws IOException {
+    int port = FreePorts.free();
+    Membership membership =
+        Membership.parse("server.3=127.0.0.1:1:3\nserver.2=127.0.0.1:1:" + port);
+    ServerLine own = Objects.requireNonNull(membership.find(3));
+    QuorumElectionAddresses addresses = new QuorumElectionAddresses(own, 60_000, 0, false);
+    addresses.update(membership, membership);
+    try (NettyTransport transport = NettyTransport.open("test", 1);
+        ElectionConnectionManager election =
+            new ElectionConnectionManager(lane, transport, addresses, new CountingListener())) {
+      election.send(PEER, VOTE);
+      while (failedConnects == 0) {
+        lane.runOnce();
+      }
+      try (ServerSocket peer = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        peer.setSoTimeout(30_000);
+        skippedMs.set(1000);
+        lane.runOnce();
+        try (Socket connection = peer.accept()) {
+          int helloBytes = bytes(hello()::write).length;
+          while (connection.getInputStream().available() < helloBytes + vote().length) {
+            lane.runOnce();
+          }
+          connection.getInputStream().skipNBytes(helloBytes);
+          assertArrayEquals(vote(), connection.getInputStream().readNBytes(vote().length));
+        }
+      }
+      election.stop();
+    }
+    assertNull(failure.get());
+  }
+
   private static ElectionHello hello() {
     return new ElectionHello(ElectionHello.Version.V1, PEER, List.of("127.0.0.1:2"));
   }
@@ -131,7 +166,14 @@ class ElectionConnectionManagerTest {
     }
 
     @Override
-    public void onUnreachable(long serverId) {}
+    public void onUnreachable(long serverId) {
+      failedConnects++;
+    }
+
+    @Override
+    public boolean isLooking() {
+      return true;
+    }
   }
 
   private final class SkippingClock implements Clock {

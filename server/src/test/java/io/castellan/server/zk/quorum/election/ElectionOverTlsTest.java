@@ -150,5 +150,10 @@ class ElectionOverTlsTest {
 
     @Override
     public void onUnreachable(long serverId) {}
+
+    @Override
+    public boolean isLooking() {
+      return false;
+    }
   }
 }
