@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ApacheCliToolRunner implements AutoCloseable {
   private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);
-  private static final Duration LOAD_TIMEOUT = Duration.ofMinutes(10);
+  private static final Duration LOAD_TIMEOUT = Await.scaledTimeout(600);
 
   /**
    * JVM options for fast startup and low resource use. Tools do not run long enough to benefit from
@@ -66,7 +66,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
 
   /**
    * Returns a runner like {@link #withTestClients}, with a JVM sized for load generation and a
-   * ten-minute timeout.
+   * ten-minute timeout, which is scaled by {@code castellan.patience}.
    */
   public static ApacheCliToolRunner forLoad(ApacheRelease release) {
     return new ApacheCliToolRunner(
