@@ -12,7 +12,6 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -34,7 +33,6 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
 
   private final MetadataCache metadataCache;
   private final HostedPartitionRegistry partitions;
-  private final LogDirectories directories;
   private final LaneGroup lanes;
 
   /** The lane that schedules the trimming of the coordinators' logs. */
@@ -59,10 +57,9 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
     BrokerThreadCounts sizing = storage.sizing();
     this.metadataCache = metadataCache;
     this.partitions = storage.partitions();
-    this.directories = storage.directories();
     this.lanes = runtime.startLanes("shard", sizing.coordinatorLanes());
     this.maintenanceLane = runtime.startLane("shard-maintenance");
-    List<LogDirectory> online = directories.online();
+    List<LogDirectory> online = storage.directories().online();
     for (LogDirectory directory : online) {
       String suffix = online.size() == 1 ? "" : "-" + diskThreads.size();
       diskThreads.add(
@@ -120,14 +117,6 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
     }
     // Loading a partition that is no longer hosted fails without touching a disk.
     CoordinatorDiskAccess noDisk = new CoordinatorDiskAccess(maintenanceLane, none);
-    // A moved log has lost its cleaner offset. Without it, an old checkpoint in the destination
-    // could seem valid although compaction has since removed later tombstones.
-    directories.addMoveListener(
-        (moved, destination) -> {
-          if (moved.topic().equals(topic)) {
-            disks.getOrDefault(destination, noDisk).checkpoints().discard(moved.partition());
-          }
-        });
     IntFunction<CoordinatorDiskAccess> diskOf =
         partition -> {
           ThreadSafePartitionFacade hosted = partitions.find(topic, partition);

@@ -17,8 +17,12 @@ final class CoordinatorCheckpoint {
   /** Returned by {@link #restore} if the checkpoint was rewritten during the read. */
   static final long TORN = -1;
 
-  /** The size of a checkpoint header: a {@link CoordinatorLogOffsetAndEpoch} and a block count. */
-  private static final int HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
+  /**
+   * The size of a {@link CoordinatorLogOffsetAndEpoch} and a block count. In a checkpoint header,
+   * the {@link #lastBatchHeader} follows them. Older releases do not write it, and discard a
+   * checkpoint that has it.
+   */
+  private static final int MIN_HEADER_BYTES = 4 * Long.BYTES + 2 * Integer.BYTES;
 
   private final int partition;
   private final CoordinatorLog log;
@@ -109,26 +113,41 @@ final class CoordinatorCheckpoint {
    * built from different log contents.
    */
   private @Nullable Header parseIfValid(byte @Nullable [] header) {
-    if (header == null || header.length != HEADER_BYTES) {
+    if (header == null || header.length < MIN_HEADER_BYTES) {
       return null;
     }
     ByteBuffer in = ByteBuffer.wrap(header);
     CoordinatorLogOffsetAndEpoch prefix =
         new CoordinatorLogOffsetAndEpoch(
             new Uuid(in.getLong(), in.getLong()), in.getLong(), in.getInt(), in.getLong());
-    return prefix.equals(log.prefix(partition, prefix.offset()))
-        ? new Header(prefix, in.getInt())
-        : null;
+    int blockCount = in.getInt();
+    if (!prefix.equals(log.prefix(partition, prefix.offset()))) {
+      return null;
+    }
+    boolean lastBatchMatches =
+        !in.hasRemaining() || in.equals(ByteBuffer.wrap(lastBatchHeader(prefix)));
+    return lastBatchMatches ? new Header(prefix, blockCount) : null;
   }
 
-  private static byte[] encodeHeader(CoordinatorLogOffsetAndEpoch prefix, int blockCount) {
-    return ByteBuffer.allocate(HEADER_BYTES)
+  /**
+   * Returns the header of the last record batch that a checkpoint covers. The offset and the leader
+   * epoch alone do not identify that batch. A power failure can lose the end of a log but keep its
+   * checkpoint, and Apache Kafka may then write other records there in the same leader epoch.
+   */
+  private byte[] lastBatchHeader(CoordinatorLogOffsetAndEpoch prefix) {
+    return log.batchHeader(partition, prefix.offset() - 1);
+  }
+
+  private byte[] encodeHeader(CoordinatorLogOffsetAndEpoch prefix, int blockCount) {
+    byte[] lastBatchHeader = lastBatchHeader(prefix);
+    return ByteBuffer.allocate(MIN_HEADER_BYTES + lastBatchHeader.length)
         .putLong(prefix.topicId().mostSignificantBits())
         .putLong(prefix.topicId().leastSignificantBits())
         .putLong(prefix.startOffset())
         .putInt(prefix.leaderEpoch())
         .putLong(prefix.offset())
         .putInt(blockCount)
+        .put(lastBatchHeader)
         .array();
   }
 }

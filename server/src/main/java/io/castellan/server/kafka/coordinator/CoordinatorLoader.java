@@ -23,9 +23,24 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   private final EntryReader reader = new EntryReader(Expansion.MAX_BYTES);
   private final PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
   private long recordCount;
+  private long expectedOffset;
+  private boolean hasOffsetGap;
 
-  CoordinatorLoader(CoordinatorRecordReplayListener sink) {
+  /** Creates a loader for a log read that starts at {@code fromOffset}. */
+  CoordinatorLoader(CoordinatorRecordReplayListener sink, long fromOffset) {
     this.sink = sink;
+    this.expectedOffset = fromOffset;
+  }
+
+  /**
+   * Returns whether any offset in the replayed range had no record. Compaction may then have
+   * removed a tombstone, so the replay cannot be applied on top of a checkpoint.
+   *
+   * <p>The log's cleaner offset cannot rule this out, because it is lost when the log is moved to
+   * another directory or replicated again.
+   */
+  boolean hasOffsetGap() {
+    return hasOffsetGap;
   }
 
   /** Returns the number of replayed records. */
@@ -55,6 +70,7 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
         sink.onCorruptBatch(records.baseOffset(), cause);
       }
     }
+    hasOffsetGap |= nextOffset > expectedOffset;
   }
 
   /** Replays the batch at which the {@link #records} iterator is positioned. */
@@ -72,6 +88,8 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   }
 
   private void replay(@Nullable RecordBatch batch, Record record) throws InvalidRecordException {
+    hasOffsetGap |= record.offset() > expectedOffset;
+    expectedOffset = record.offset() + 1;
     if (batch != null && batch.isControl()) {
       endTransaction(batch, record);
       return;

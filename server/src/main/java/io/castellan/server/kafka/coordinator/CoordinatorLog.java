@@ -16,7 +16,7 @@ public interface CoordinatorLog {
     /**
      * Receives complete batches, in order.
      *
-     * @param batches valid only during the call
+     * @param batches valid only during the call; empty if compaction removed all the rest
      * @param nextOffset the offset after the last batch
      * @throws InvalidRecordException if a batch is corrupt, which stops the read
      */
@@ -60,4 +60,10 @@ public interface CoordinatorLog {
    * @param offset at most the log end offset
    */
   @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset);
+
+  /**
+   * Returns the header of the record batch that contains an offset, or no bytes if it cannot be
+   * read. Blocks the calling thread on disk I/O.
+   */
+  byte[] batchHeader(int partition, long offset);
 }

@@ -77,12 +77,20 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
     S shard = factory.get();
     LenientCoordinatorRecordReplayer sink = sinkFor(partition, shard);
     long from = checkpoints.restore(partition, sink);
-    if (from < 0) {
-      shard = factory.get();
-      sink = sinkFor(partition, shard);
-      from = 0;
+    if (from >= 0) {
+      CoordinatorLoadResult<S> result = replayLog(partition, from, shard, sink, startNanos);
+      if (from == 0 || !result.loader().hasOffsetGap()) {
+        return result;
+      }
+      checkpoints.discard(partition);
     }
-    CoordinatorLoader loader = new CoordinatorLoader(sink);
+    S emptyShard = factory.get();
+    return replayLog(partition, 0, emptyShard, sinkFor(partition, emptyShard), startNanos);
+  }
+
+  private CoordinatorLoadResult<S> replayLog(
+      int partition, long from, S shard, LenientCoordinatorRecordReplayer sink, long startNanos) {
+    CoordinatorLoader loader = new CoordinatorLoader(sink, from);
     ErrorCode error = log.read(partition, from, FetchIsolation.LOG_END, loader);
     return new CoordinatorLoadResult<>(
         shard,

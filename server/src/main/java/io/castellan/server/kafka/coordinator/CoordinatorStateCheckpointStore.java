@@ -135,7 +135,7 @@ public final class CoordinatorStateCheckpointStore implements AutoCloseable {
   }
 
   /** Discards a partition's checkpoint, if it has one. Thread-safe. */
-  public void discard(int partition) {
+  void discard(int partition) {
     if (!closed && stalePartitions.add(partition)) {
       writer.execute(() -> invalidateIfStale(partition));
     }
@@ -186,6 +186,12 @@ public final class CoordinatorStateCheckpointStore implements AutoCloseable {
       long from = fileExists() ? restoreOrInvalidate(checkpointFor(partition), latest) : 0;
       LatestCoordinatorRecordsByKey.ReadProgress progress =
           latest.readLog(shardLog, partition, from);
+      if (from > 0 && progress.hasOffsetGap()) {
+        checkpointFor(partition).invalidate();
+        from = 0;
+        latest = new LatestCoordinatorRecordsByKey(MAX_BYTES, () -> closed);
+        progress = latest.readLog(shardLog, partition, from);
+      }
       long savingsShortfall =
           from > 0 ? 0 : minRecordsSaved - (progress.recordCount() - latest.count());
       if (savingsShortfall <= 0 && progress.offset() > from) {

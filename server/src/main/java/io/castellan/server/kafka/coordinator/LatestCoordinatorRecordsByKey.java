@@ -39,10 +39,13 @@ final class LatestCoordinatorRecordsByKey implements CoordinatorRecordReplayList
   private long sizeInBytes;
 
   /**
-   * The result of reading a log: the offset below which all records were collected, and the number
-   * of records read.
+   * The result of reading a log.
+   *
+   * @param offset the offset below which all records were collected
+   * @param recordCount the number of records read
+   * @param hasOffsetGap see {@link CoordinatorLoader#hasOffsetGap}
    */
-  record ReadProgress(long offset, long recordCount) {}
+  record ReadProgress(long offset, long recordCount, boolean hasOffsetGap) {}
 
   private record Value(long timestampMs, Bytes bytes) {}
 
@@ -62,11 +65,9 @@ final class LatestCoordinatorRecordsByKey implements CoordinatorRecordReplayList
    * Reads a coordinator log up to its first open transaction and collects the latest record of each
    * key. Some records beyond the returned offset may be collected too, and a later call that starts
    * at that offset reads them again.
-   *
-   * @return the offset below which all records were collected, and the number of records read
    */
   ReadProgress readLog(CoordinatorLog log, int partition, long from) {
-    CoordinatorLoader loader = new CoordinatorLoader(this);
+    CoordinatorLoader loader = new CoordinatorLoader(this, from);
     long[] completeUpTo = {from};
     // Ignore the result of the log read. Even if it fails partway, the records read until then are
     // valid.
@@ -76,11 +77,11 @@ final class LatestCoordinatorRecordsByKey implements CoordinatorRecordReplayList
         FetchIsolation.TXN_COMMITTED,
         (batches, nextOffset) -> {
           loader.onBatches(batches, nextOffset);
-          if (!loader.isInTransaction()) {
+          if (batches.isReadable() && !loader.isInTransaction()) {
             completeUpTo[0] = nextOffset;
           }
         });
-    return new ReadProgress(completeUpTo[0], loader.recordCount());
+    return new ReadProgress(completeUpTo[0], loader.recordCount(), loader.hasOffsetGap());
   }
 
   /** Returns the number of distinct record keys that currently have a value. */

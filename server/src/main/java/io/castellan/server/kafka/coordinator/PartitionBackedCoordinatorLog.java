@@ -3,6 +3,7 @@ package io.castellan.server.kafka.coordinator;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
@@ -105,6 +106,7 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         LogSegmentSlice slice = read.slice();
         if (slice == null) {
           // There is nothing more to read, because compaction removed the remaining records.
+          sink.onBatches(Unpooled.EMPTY_BUFFER, end);
           return ErrorCode.NONE;
         }
         long next = readBatches(slice, buffer.clear(), offset, sink);
@@ -166,6 +168,26 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         ? null
         : new CoordinatorLogOffsetAndEpoch(
             topicId, view.logStartOffset(), view.leaderEpochForOffset(offset - 1), offset);
+  }
+
+  @Override
+  public byte[] batchHeader(int partition, long offset) {
+    ThreadSafePartitionFacade handle = partitions.find(topic, partition);
+    LogSegmentSlice slice =
+        handle == null ? null : handle.view().read(offset, 1, FetchIsolation.LOG_END, true).slice();
+    if (slice == null) {
+      return new byte[0];
+    }
+    try {
+      byte[] header = new byte[Math.min(RecordBatch.HEADER_SIZE, slice.sizeInBytes())];
+      slice.readInto(Unpooled.wrappedBuffer(header).clear(), 0, header.length);
+      return header;
+    } catch (IOException | StorageException e) {
+      // Loading the partition from its log reports the error.
+      return new byte[0];
+    } finally {
+      slice.release();
+    }
   }
 
   /**

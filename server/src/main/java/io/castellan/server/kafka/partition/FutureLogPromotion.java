@@ -95,7 +95,6 @@ public final class FutureLogPromotion {
         abort(null);
         return;
       }
-      logManager.directories().notifyMoveListeners(partition.topicPartition(), directory);
       PartitionLog promoted =
           directory.promoteFuture(
               future,

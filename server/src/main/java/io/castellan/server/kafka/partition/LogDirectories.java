@@ -16,9 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -61,7 +59,6 @@ public final class LogDirectories implements AutoCloseable {
   private final Map<TopicPartition, LogDirectory> conflictingLogs = new ConcurrentHashMap<>();
 
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
-  private final List<BiConsumer<TopicPartition, Path>> moveListeners = new CopyOnWriteArrayList<>();
   private volatile Consumer<Path> onOffline = path -> {};
   private volatile boolean possibleDataLoss;
   private volatile @Nullable StorageException lastFailure;
@@ -207,18 +204,6 @@ public final class LogDirectories implements AutoCloseable {
   /** Registers a listener that is called once for each directory that goes offline from now on. */
   public void onOffline(Consumer<Path> listener) {
     onOffline = listener;
-  }
-
-  /**
-   * Adds a listener that is called with the destination directory just before a moved log replaces
-   * a partition's log. It runs on a storage lane and must not block.
-   */
-  public void addMoveListener(BiConsumer<TopicPartition, Path> listener) {
-    moveListeners.add(listener);
-  }
-
-  void notifyMoveListeners(TopicPartition partition, LogDirectory destination) {
-    moveListeners.forEach(listener -> listener.accept(partition, destination.path()));
   }
 
   /**

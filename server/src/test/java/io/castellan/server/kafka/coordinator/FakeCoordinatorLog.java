@@ -68,4 +68,9 @@ final class FakeCoordinatorLog implements CoordinatorLog {
   public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
     return new CoordinatorLogOffsetAndEpoch(topicId, 0, leaderEpoch, offset);
   }
+
+  @Override
+  public byte[] batchHeader(int partition, long offset) {
+    return new byte[0];
+  }
 }

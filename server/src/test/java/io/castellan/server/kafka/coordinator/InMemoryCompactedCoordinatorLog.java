@@ -152,7 +152,8 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
   /** Loads the log into an empty shard. */
   public void load(CoordinatorShard shard) {
     CoordinatorLoader loader =
-        new CoordinatorLoader(new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()));
+        new CoordinatorLoader(
+            new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()), 0);
     read(0, 0, FetchIsolation.LOG_END, loader);
     shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorResult());
   }
@@ -189,5 +190,10 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
   @Override
   public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
     return null;
+  }
+
+  @Override
+  public byte[] batchHeader(int partition, long offset) {
+    return new byte[0];
   }
 }

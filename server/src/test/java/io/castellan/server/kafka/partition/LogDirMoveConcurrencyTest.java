@@ -86,17 +86,6 @@ class LogDirMoveConcurrencyTest {
   }
 
   @Test
-  void moveListenerIsCalledBeforePartitionUsesNewDirectory() {
-    List<Object> before = List.of(PARTITION, target, partition.logDirectory());
-    CompletableFuture<List<Object>> seen = new CompletableFuture<>();
-    broker.directories.addMoveListener(
-        (moved, destination) ->
-            seen.complete(List.of(moved, destination, partition.logDirectory())));
-    move();
-    assertEquals(before, ReplicaManagerFixture.await(seen));
-  }
-
-  @Test
   void flushOfOldLogAfterMoveDoesNotTakeDirectoryOffline() {
     PartitionLog oldLog = partition.log();
     SegmentFlushTask task = onLane(oldLog::pendingFlush);

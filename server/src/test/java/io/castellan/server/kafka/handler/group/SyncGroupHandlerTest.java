@@ -48,6 +48,11 @@ class SyncGroupHandlerTest {
     public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
       return null;
     }
+
+    @Override
+    public byte[] batchHeader(int partition, long offset) {
+      return new byte[0];
+    }
   }
 
   /** Java clients throw an exception if SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. */
