@@ -20,7 +20,7 @@ public final class PrometheusScrapeBody {
     /** Returns the number of entries, each of which has one or more lines. */
     int size();
 
-    void appendEntry(int index, StringBuilder text);
+    void appendEntry(int index, PrometheusTextBuffer text);
   }
 
   private final List<Section> sections;
@@ -42,7 +42,7 @@ public final class PrometheusScrapeBody {
   }
 
   private final class ChunkIterator implements Iterator<byte[]> {
-    private final StringBuilder text = new StringBuilder();
+    private final PrometheusTextBuffer text = new PrometheusTextBuffer();
     private int sectionIndex;
     private int entryIndex;
 
@@ -56,7 +56,6 @@ public final class PrometheusScrapeBody {
       if (!hasNext()) {
         throw new NoSuchElementException();
       }
-      text.setLength(0);
       while (hasNext() && text.length() < CHUNK_CHARS) {
         Section section = sections.get(sectionIndex);
         section.appendEntry(entryIndex++, text);
@@ -65,7 +64,7 @@ public final class PrometheusScrapeBody {
           entryIndex = 0;
         }
       }
-      return text.toString().getBytes(StandardCharsets.UTF_8);
+      return text.drain().getBytes(StandardCharsets.UTF_8);
     }
   }
 }

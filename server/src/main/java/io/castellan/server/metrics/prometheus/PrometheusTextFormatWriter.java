@@ -9,18 +9,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
-/**
- * Collects the metric families of one scrape and writes them in Prometheus text format 0.0.4. The
- * layout is that of Apache ZooKeeper's Prometheus provider: the last label is followed by a comma,
- * and every number has a decimal point.
- */
+/** Collects the metric families of one scrape and writes them in Prometheus text format 0.0.4. */
 final class PrometheusTextFormatWriter {
-  /**
-   * The smallest value that {@link Double#toString} formats in scientific notation, apart from
-   * values close to zero.
-   */
-  private static final double MIN_WITH_EXPONENT = 1e7;
-
   private final Map<String, Family> families = new LinkedHashMap<>();
 
   /** A Prometheus metric family: all samples that are listed under one {@code # TYPE} line. */
@@ -29,16 +19,16 @@ final class PrometheusTextFormatWriter {
     private final List<Section> sections = new ArrayList<>();
 
     /** The lines that were added after the last section. */
-    private final StringBuilder text = new StringBuilder();
+    private final PrometheusTextBuffer text = new PrometheusTextBuffer();
 
     private Family(String name, String help, String type) {
       this.name = name;
-      text.append("# HELP ").append(name).append(' ').append(help).append('\n');
-      text.append("# TYPE ").append(name).append(' ').append(type).append('\n');
+      text.appendLines("# HELP " + name + " " + help + "\n");
+      text.appendLines("# TYPE " + name + " " + type + "\n");
     }
 
     void add(MetricLabels labels, double value) {
-      add("", labels, value);
+      text.appendSample(name, labels, value);
     }
 
     /**
@@ -46,7 +36,7 @@ final class PrometheusTextFormatWriter {
      * {@code _count}.
      */
     void add(String suffix, MetricLabels labels, double value) {
-      appendLabelsAndValue(text.append(name).append(suffix), labels, value);
+      text.appendSample(name + suffix, labels, value);
     }
 
     /** Adds samples that are not formatted until they are sent. The list must not change. */
@@ -56,8 +46,7 @@ final class PrometheusTextFormatWriter {
     }
 
     private void endText() {
-      sections.add(new TextSection(text.toString()));
-      text.setLength(0);
+      sections.add(new TextSection(text.drain()));
     }
   }
 
@@ -68,8 +57,8 @@ final class PrometheusTextFormatWriter {
     }
 
     @Override
-    public void appendEntry(int index, StringBuilder text) {
-      text.append(lines);
+    public void appendEntry(int index, PrometheusTextBuffer text) {
+      text.appendLines(lines);
     }
   }
 
@@ -81,9 +70,9 @@ final class PrometheusTextFormatWriter {
     }
 
     @Override
-    public void appendEntry(int index, StringBuilder text) {
+    public void appendEntry(int index, PrometheusTextBuffer text) {
       Sample sample = samples.get(index);
-      appendLabelsAndValue(text.append(name), sample.labels(), value.applyAsDouble(sample));
+      text.appendSample(name, sample.labels(), value.applyAsDouble(sample));
     }
   }
 
@@ -114,44 +103,5 @@ final class PrometheusTextFormatWriter {
       sections.addAll(family.sections);
     }
     return new PrometheusScrapeBody(sections);
-  }
-
-  private static void appendLabelsAndValue(StringBuilder text, MetricLabels labels, double value) {
-    if (!labels.isEmpty()) {
-      appendLabels(text, labels.namesAndValues());
-    }
-    appendNumber(text.append(' '), value);
-    text.append('\n');
-  }
-
-  private static void appendLabels(StringBuilder text, List<String> namesAndValues) {
-    text.append('{');
-    for (int i = 0; i < namesAndValues.size(); i += 2) {
-      text.append(namesAndValues.get(i).replace('-', '_')).append("=\"");
-      text.append(escape(namesAndValues.get(i + 1))).append("\",");
-    }
-    text.append('}');
-  }
-
-  private static String escape(String labelValue) {
-    for (int i = 0; i < labelValue.length(); i++) {
-      char c = labelValue.charAt(i);
-      if (c == '\\' || c == '"' || c == '\n') {
-        return labelValue.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
-      }
-    }
-    return labelValue;
-  }
-
-  private static void appendNumber(StringBuilder text, double value) {
-    if (Double.isInfinite(value)) {
-      text.append(value > 0 ? "+Inf" : "-Inf");
-    } else if (value == Math.rint(value) && Math.abs(value) < MIN_WITH_EXPONENT) {
-      // Most values are small integers, and formatting them as a long is much cheaper than
-      // formatting them as a double.
-      text.append((long) value).append(".0");
-    } else {
-      text.append(value);
-    }
   }
 }
