@@ -5,6 +5,7 @@ import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.console.web.WebConsoleJsonMapper;
 import io.castellan.server.http.BufferedHttpBody;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.http.HttpRequestAndResponder;
@@ -19,6 +20,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -53,6 +55,7 @@ public final class WebConsoleHttpServer implements AutoCloseable {
   private final LocalServerStatusProvider servers;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
+  private final AtomicBoolean isFirstRequest = new AtomicBoolean(true);
   private final NettyTransport transport;
   private final WebConsoleApplication application;
   private final BoundedWorkerPool workers;
@@ -171,6 +174,10 @@ public final class WebConsoleHttpServer implements AutoCloseable {
     byte[] bytes = body.bytes();
     if (bytes != null) {
       application.dispatcher(address().getPort()).handle(request, bytes);
+      if (isFirstRequest.getAndSet(false)) {
+        // A browser requests the JSON data of its charts as soon as it has loaded the first page.
+        WebConsoleJsonMapper.warmUp();
+      }
     }
   }
 

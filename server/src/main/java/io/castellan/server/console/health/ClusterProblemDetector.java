@@ -292,13 +292,16 @@ public final class ClusterProblemDetector {
   }
 
   private void checkLag(SampledGroupLag lag) {
+    if (!lag.isAboveThreshold() && lag.growth() <= 0) {
+      return;
+    }
     String remedy =
         "Check that the group's consumers are running and are not stuck on one partition. If they"
             + " are too slow, add consumers, up to the number of partitions.";
     ConsumerGroupUrlParameters group =
         ConsumerGroupUrlParameters.of(lag.group(), GroupType.CLASSIC);
     List<Link> links = List.of(new Link(group.displayName(), group.url()));
-    if (lag.threshold() != null && lag.lag() > lag.threshold()) {
+    if (lag.isAboveThreshold()) {
       new Report(ClusterProblemKind.HIGH_LAG, lag.group(), WARNING)
           .summary("Group " + group.displayName() + " is " + count(lag.lag(), "record") + " behind")
           .impact("Its configured threshold is " + number(lag.threshold()) + ".")

@@ -10,4 +10,9 @@ import org.jspecify.annotations.Nullable;
  * @param threshold the configured limit for this group, or null
  */
 public record SampledGroupLag(
-    String group, long lag, long growth, long windowMs, @Nullable Long threshold) {}
+    String group, long lag, long growth, long windowMs, @Nullable Long threshold) {
+
+  boolean isAboveThreshold() {
+    return threshold != null && lag > threshold;
+  }
+}
