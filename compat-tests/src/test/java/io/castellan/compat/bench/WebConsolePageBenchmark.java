@@ -1,5 +1,6 @@
 package io.castellan.compat.bench;
 
+import com.sun.net.httpserver.HttpServer;
 import io.castellan.compat.client.WebConsoleBenchmarkZnodeCreator;
 import io.castellan.compat.client.WebConsoleKafkaDataGenerator;
 import io.castellan.compat.harness.ApacheCliToolRunner;
@@ -9,10 +10,13 @@ import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -27,6 +31,8 @@ import java.util.stream.Stream;
 final class WebConsolePageBenchmark {
   private static final int REQUESTS = 5;
   private static final double GOAL_MS = 1_000;
+  private static final int WARM_UP_REQUESTS = 60;
+  private static final int WARM_UP_BODY_BYTES = 2 << 20;
   private static final String API = "/api/v1";
 
   /** Paths that serve a page, and the same data as JSON under {@code /api/v1}. */
@@ -137,6 +143,7 @@ final class WebConsolePageBenchmark {
           System.nanoTime() + IdleWebConsoleOverheadBenchmark.SAMPLE_INTERVAL.toNanos();
       BenchmarkLoadGenerator.run(
           zooKeeper, WebConsoleBenchmarkZnodeCreator.class, servers.connect());
+      warmUpHttpClient();
       // Wait for a history sample of all groups. Polling the console instead would warm it up.
       BenchmarkMain.sleepUntil(sampledNanos);
       System.out.printf(
@@ -158,6 +165,37 @@ final class WebConsolePageBenchmark {
     }
   }
 
+  /**
+   * Runs this JVM's HTTP client against a temporary server. The first response time would otherwise
+   * include the client's own class loading and compilation, which a running browser does not have.
+   */
+  private void warmUpHttpClient() {
+    try {
+      HttpServer server =
+          HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+      byte[] body = new byte[WARM_UP_BODY_BYTES];
+      server.createContext(
+          "/",
+          exchange -> {
+            try (exchange) {
+              boolean isChunked = exchange.getRequestURI().getPath().equals("/chunked");
+              exchange.sendResponseHeaders(200, isChunked ? 0 : body.length);
+              exchange.getResponseBody().write(body);
+            }
+          });
+      server.start();
+      try {
+        for (int i = 0; i < WARM_UP_REQUESTS; i++) {
+          get(server.getAddress().getPort(), i % 2 == 0 ? "/chunked" : "/");
+        }
+      } finally {
+        server.stop(0);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
   private void measure(BenchmarkTarget server, String path) {
     double[] millis = new double[REQUESTS];
     int[] length = new int[1];
@@ -166,8 +204,9 @@ final class WebConsolePageBenchmark {
             () -> {
               for (int i = 0; i < REQUESTS; i++) {
                 long startNanos = System.nanoTime();
-                length[0] = get(path).length();
+                HttpResponse<byte[]> response = get(port, path);
                 millis[i] = (System.nanoTime() - startNanos) / 1e6;
+                length[0] = successfulBody(response).length();
               }
             });
     double first = millis[0];
@@ -189,7 +228,7 @@ final class WebConsolePageBenchmark {
   private void requireAllRoutesMeasured() {
     List<String> routes =
         OPEN_API_GET_ROUTE
-            .matcher(get(API + "/openapi.json"))
+            .matcher(successfulBody(get(port, API + "/openapi.json")))
             .results()
             .map(route -> route.group(1))
             .toList();
@@ -206,18 +245,20 @@ final class WebConsolePageBenchmark {
   }
 
   /** Returns a response's body. An error or partial data fails the run, because it may be fast. */
-  private String get(String path) {
+  private static String successfulBody(HttpResponse<byte[]> response) {
+    String body = new String(response.body(), StandardCharsets.UTF_8);
+    if (response.statusCode() != 200 || body.contains("\"warnings\":[\"")) {
+      throw new IllegalStateException(
+          "GET " + response.uri() + " failed with status " + response.statusCode() + ": " + body);
+    }
+    return body;
+  }
+
+  private HttpResponse<byte[]> get(int serverPort, String path) {
     try {
-      HttpResponse<String> response =
-          http.send(
-              HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path)).build(),
-              HttpResponse.BodyHandlers.ofString());
-      String body = response.body();
-      if (response.statusCode() != 200 || body.contains("\"warnings\":[\"")) {
-        throw new IllegalStateException(
-            "GET " + path + " failed with status " + response.statusCode() + ": " + body);
-      }
-      return body;
+      return http.send(
+          HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + serverPort + path)).build(),
+          HttpResponse.BodyHandlers.ofByteArray());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } catch (InterruptedException e) {
