@@ -81,6 +81,7 @@ enum BenchmarkPhase {
       run -> {
         new WebConsolePageBenchmark(run.loadGenerator()).run();
         new IdleWebConsoleOverheadBenchmark(run.loadGenerator()).run();
+        new IdleWebConsoleProduceCpuBenchmark().run();
       }),
   /** Measures throughput, CPU time and p99.9 latency of a three-server ZooKeeper ensemble. */
   ENSEMBLE(run -> new ZkEnsembleBenchmark(run.loadGenerator()).measureUnderLoad(run::add)),

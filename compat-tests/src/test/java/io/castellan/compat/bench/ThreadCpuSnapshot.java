@@ -7,33 +7,41 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * The CPU time of each thread of a JVM, except its JIT compiler threads. Linux reports it in
- * nanoseconds, whereas a process's CPU time has a resolution of 10 ms. Empty on other systems.
+ * The CPU time of each thread of a broker's JVM, by thread id. Linux reports it in nanoseconds,
+ * whereas a process's CPU time has a resolution of 10 ms. Empty on other systems.
+ *
+ * @param jitNanos the JIT compiler's threads
+ * @param otherNanos all other threads
  */
-record ThreadCpuSnapshot(Map<String, Long> nanosByThreadId) {
+record ThreadCpuSnapshot(Map<String, Long> jitNanos, Map<String, Long> otherNanos) {
 
-  static ThreadCpuSnapshot of(long pid) {
-    Map<String, Long> nanos = new HashMap<>();
-    File[] threads = new File("/proc/" + pid + "/task").listFiles();
+  static ThreadCpuSnapshot of(BenchmarkTarget server) {
+    ThreadCpuSnapshot snapshot = new ThreadCpuSnapshot(new HashMap<>(), new HashMap<>());
+    File[] threads = new File("/proc/" + server.servers().kafka().pid() + "/task").listFiles();
     for (File thread : threads == null ? new File[0] : threads) {
       try {
-        if (!Files.readString(thread.toPath().resolve("comm")).contains(" CompilerThre")) {
-          String schedstat = Files.readString(thread.toPath().resolve("schedstat"));
-          nanos.put(thread.getName(), Long.parseLong(schedstat.split(" ", 2)[0]));
-        }
+        boolean isJit = Files.readString(thread.toPath().resolve("comm")).contains(" CompilerThre");
+        String schedstat = Files.readString(thread.toPath().resolve("schedstat"));
+        (isJit ? snapshot.jitNanos : snapshot.otherNanos)
+            .put(thread.getName(), Long.parseLong(schedstat.split(" ", 2)[0]));
       } catch (IOException exited) {
         // The thread has exited since the directory was listed.
       }
     }
-    return new ThreadCpuSnapshot(nanos);
+    return snapshot;
   }
 
-  /** Returns the CPU time that this snapshot's threads have used since an earlier snapshot. */
-  double secondsSince(ThreadCpuSnapshot earlier) {
-    return nanosByThreadId.entrySet().stream()
-            .mapToLong(
-                thread ->
-                    thread.getValue() - earlier.nanosByThreadId.getOrDefault(thread.getKey(), 0L))
+  double jitSecondsSince(ThreadCpuSnapshot earlier) {
+    return secondsBetween(earlier.jitNanos, jitNanos);
+  }
+
+  double otherSecondsSince(ThreadCpuSnapshot earlier) {
+    return secondsBetween(earlier.otherNanos, otherNanos);
+  }
+
+  private static double secondsBetween(Map<String, Long> before, Map<String, Long> after) {
+    return after.entrySet().stream()
+            .mapToLong(thread -> thread.getValue() - before.getOrDefault(thread.getKey(), 0L))
             .sum()
         / 1e9;
   }

@@ -23,8 +23,13 @@ public final class TempServerDirectories implements AutoCloseable {
    * name}, for easier identification.
    */
   public TempServerDirectories(String name) {
+    this(Path.of(System.getProperty("java.io.tmpdir")), name);
+  }
+
+  /** Creates the temporary directory in {@code parent} instead of the default location. */
+  public TempServerDirectories(Path parent, String name) {
     try {
-      root = Files.createTempDirectory("castellan-" + name + "-");
+      root = Files.createTempDirectory(parent, "castellan-" + name + "-");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
