@@ -23,7 +23,7 @@ final class SnappyBlockReader {
    * expand to at most 64. A block that declares a higher ratio is rejected before any memory is
    * allocated for it.
    */
-  private static final int MAX_COMPRESSION_RATIO = 22;
+  static final int MAX_COMPRESSION_RATIO = 22;
 
   private ByteBuffer data = ByteBuffer.allocate(0);
   private int end;

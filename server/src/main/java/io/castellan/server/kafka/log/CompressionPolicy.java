@@ -10,12 +10,17 @@ public final class CompressionPolicy {
 
   private CompressionPolicy() {}
 
+  /** Returns whether the topic stores every batch in the codec that its producer chose. */
+  public static boolean keepsProducerCodec(TopicConfig config) {
+    return config.compressionType().equals(PRODUCER);
+  }
+
   /**
    * Returns the codec in which to store a batch that the producer compressed with {@code
    * sourceCodec}.
    */
   public static Compression targetCodec(TopicConfig config, Compression sourceCodec) {
-    if (config.compressionType().equals(PRODUCER)) {
+    if (keepsProducerCodec(config)) {
       return sourceCodec;
     }
     Compression configured = Compression.ofName(config.compressionType());

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.partition;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.DecompressionCost;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
@@ -11,6 +12,7 @@ import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.lane.Lane;
+import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Executor;
@@ -183,14 +185,20 @@ public final class ThreadSafePartitionFacade implements FetchablePartition {
   }
 
   /**
-   * Returns true if the append needs no blocking I/O and no compression or decompression.
-   * Decompression can be slow because a small compressed batch can expand to gigabytes. Only the
-   * first batch is checked, because later batches of a client's append are never decompressed.
+   * Returns true if the append needs no blocking I/O, no change of codec and at most a quick
+   * decompression. Decompression can be slow because a small compressed batch can expand to
+   * gigabytes. Only the first batch is checked, because later batches of a client's append are
+   * never decompressed.
    */
   private boolean canAppendInline(PartitionAppendRequest append) {
-    return partition.canAppendWithoutBlocking()
-        && !Records.beginsCompressed(append.records())
-        && CompressionPolicy.targetCodec(config(), Compression.NONE) == Compression.NONE;
+    if (!partition.canAppendWithoutBlocking()) {
+      return false;
+    }
+    ByteBuf records = append.records();
+    if (!Records.beginsCompressed(records)) {
+      return CompressionPolicy.targetCodec(config(), Compression.NONE) == Compression.NONE;
+    }
+    return CompressionPolicy.keepsProducerCodec(config()) && DecompressionCost.isLow(records);
   }
 
   /**

@@ -14,10 +14,10 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests which appends may run inline on an event loop. */
 class ProduceAppendOnEventLoopTest {
@@ -27,33 +27,46 @@ class ProduceAppendOnEventLoopTest {
 
   @ParameterizedTest
   @CsvSource({
-    "GZIP, compression.type, producer",
-    "NONE, compression.type, gzip",
-    "NONE, flush.messages, 1000"
+    "GZIP, 1, compression.type, producer",
+    "ZSTD, 1, compression.type, producer",
+    "LZ4, 3000000, compression.type, producer",
+    "SNAPPY, 3000000, compression.type, producer",
+    "LZ4, 1, compression.type, gzip",
+    "NONE, 1, compression.type, gzip",
+    "NONE, 1, flush.messages, 1000"
   })
-  void appendsThatNeedDecompressionOrFsyncDoNotRunOnEventLoop(
-      Compression codec, String setting, String value) {
+  void appendsThatMayBeSlowDoNotRunOnEventLoop(
+      Compression codec, int valueBytes, String setting, String value) {
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(setting, value))) {
       assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));
-      for (int i = 0; i < 200; i++) {
-        assertFalse(runsOnCallingThread(broker.find(ORDERS), codec));
+      ByteBuf batch = batch(codec, valueBytes);
+      for (int i = 0; i < 100; i++) {
+        assertFalse(runsOnCallingThread(broker.find(ORDERS), batch.copy()));
       }
     }
   }
 
-  @Test
-  void uncompressedAppendRunsOnCallingThread() {
+  @ParameterizedTest
+  @EnumSource(names = {"NONE", "LZ4", "SNAPPY"})
+  void uncompressedOrQuicklyDecompressedAppendRunsOnCallingThread(Compression codec) {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
       assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));
-      ReplicaManagerFixture.await(() -> runsOnCallingThread(broker.find(ORDERS), Compression.NONE));
+      ReplicaManagerFixture.await(
+          () -> runsOnCallingThread(broker.find(ORDERS), batch(codec, 300_000)));
     }
   }
 
-  private static boolean runsOnCallingThread(
-      ThreadSafePartitionFacade partition, Compression codec) {
+  private static ByteBuf batch(Compression codec, int valueBytes) {
     ByteBuf records = Unpooled.buffer();
-    new RecordBatchBuilder(records).compression(codec).append(1000, null, new byte[1]).finish();
+    new RecordBatchBuilder(records)
+        .compression(codec)
+        .append(1000, null, new byte[valueBytes])
+        .finish();
+    return records;
+  }
+
+  private static boolean runsOnCallingThread(ThreadSafePartitionFacade partition, ByteBuf records) {
     CompletableFuture<Boolean> inline = new CompletableFuture<>();
     partition.appendInline(
         new PartitionAppendRequest(

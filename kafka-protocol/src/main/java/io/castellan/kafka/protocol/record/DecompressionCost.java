@@ -1,0 +1,43 @@
+package io.castellan.kafka.protocol.record;
+
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Tells from a batch's headers alone whether an event loop can afford to decompress it. */
+public final class DecompressionCost {
+  /** LZ4 and Snappy decompress this many bytes in about a millisecond. */
+  private static final int MAX_DECOMPRESSED_BYTES = 2 << 20;
+
+  private DecompressionCost() {}
+
+  /**
+   * Returns whether the first batch in the buffer's readable bytes is certain to decompress
+   * quickly, even if it is corrupt. Such a batch uses LZ4 or Snappy and cannot expand to more than
+   * 2 MiB. Gzip and Zstandard are several times slower.
+   */
+  public static boolean isLow(ByteBuf records) {
+    int index = records.readerIndex();
+    if (records.readableBytes() < RecordBatch.HEADER_SIZE
+        || records.getByte(index + RecordBatch.MAGIC_OFFSET) != RecordBatch.MAGIC) {
+      return false;
+    }
+    int length = records.readableBytes() - RecordBatch.HEADER_SIZE;
+    Compression codec = new RecordBatch().wrap(records, index).compression();
+    if (codec == Compression.SNAPPY) {
+      return length <= MAX_DECOMPRESSED_BYTES / SnappyBlockReader.MAX_COMPRESSION_RATIO;
+    }
+    return codec == Compression.LZ4
+        && isSmallLz4Frame(
+            ByteBufToByteBufferViews.of(records, index + RecordBatch.HEADER_SIZE, length));
+  }
+
+  private static boolean isSmallLz4Frame(ByteBuffer frame) {
+    try {
+      return new Lz4Decompressor().maxDecompressedBytes(frame) <= MAX_DECOMPRESSED_BYTES;
+    } catch (IOException corrupt) {
+      // The blocks before the corrupt one could be of any size.
+      return false;
+    }
+  }
+}
