@@ -17,6 +17,7 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.zip.CRC32C;
@@ -79,25 +80,66 @@ final class CpuFloorBenchmark {
                   best,
                   serverCpuSeconds(
                       1,
-                      socket -> sendBatches(socket, batches, count),
+                      socket -> sendBatches(socket, batches, count, Duration.ZERO),
                       socket -> appendBatches(socket, batches, count, log)));
         }
       }
-      double crypto = load.usesTls() ? OpenSslCryptoCostMeter.aesGcmSecondsPerGigabyte() : 0;
-      return best * 1e9 / count / batches.uncompressedBytes() + crypto;
+      return best * 1e9 / count / batches.uncompressedBytes() + decryptionCost(load);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static void sendBatches(SocketChannel socket, CpuFloorBenchmarkBatches batches, int count)
+  /**
+   * Does the work of {@link #produce} under a broker's conditions, and returns each round's CPU
+   * seconds per uncompressed GB.
+   *
+   * <p>Two costs arise that {@link #produce} avoids. The batches arrive at a real producer's pace,
+   * so the thread sleeps and is woken for each. And the log keeps growing, so the page cache needs
+   * new memory, which a virtual machine may first have to get from its host.
+   *
+   * @param roundBytes the uncompressed bytes of one round
+   * @param roundTime the time over which the batches of a round are spread
+   */
+  double[] producePaced(
+      ProductionBenchmarkWorkload load, int rounds, long roundBytes, Duration roundTime) {
+    try (CpuFloorBenchmarkBatches batches = new CpuFloorBenchmarkBatches(load, records);
+        FileChannel log = openLog()) {
+      double decryption = decryptionCost(load);
+      int count = (int) (roundBytes / batches.uncompressedBytes());
+      double[] costs = new double[rounds];
+      for (int round = 0; round < rounds; round++) {
+        double seconds =
+            serverCpuSeconds(
+                1,
+                socket -> sendBatches(socket, batches, count, roundTime.dividedBy(count)),
+                socket -> appendBatches(socket, batches, count, log));
+        costs[round] = seconds * 1e9 / count / batches.uncompressedBytes() + decryption;
+      }
+      return costs;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static double decryptionCost(ProductionBenchmarkWorkload load) {
+    return load.usesTls() ? OpenSslCryptoCostMeter.aesGcmSecondsPerGigabyte() : 0;
+  }
+
+  private static void sendBatches(
+      SocketChannel socket, CpuFloorBenchmarkBatches batches, int count, Duration interval)
       throws IOException {
     ByteBuffer response = ByteBuffer.allocateDirect(SMALL_MESSAGE_BYTES);
+    long startNanos = System.nanoTime();
     for (int i = 0; i < count + MAX_IN_FLIGHT; i++) {
       if (i >= MAX_IN_FLIGHT) {
         readFully(socket, response.clear());
       }
       if (i < count) {
+        // A real producer also keeps its core busy between two batches.
+        while (System.nanoTime() - startNanos < i * interval.toNanos()) {
+          Thread.onSpinWait();
+        }
         socket.write(batches.get(i));
       }
     }

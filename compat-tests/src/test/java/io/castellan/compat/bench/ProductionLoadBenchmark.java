@@ -1,15 +1,21 @@
 package io.castellan.compat.bench;
 
+import static java.util.Objects.requireNonNull;
+import static java.util.stream.Collectors.joining;
+
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.BinaryOperator;
 import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
+import java.util.stream.DoubleStream;
 
 /**
  * Measures the server CPU time of encrypted, compressed and plaintext traffic, on a freshly started
@@ -22,7 +28,8 @@ import java.util.function.ToDoubleFunction;
 final class ProductionLoadBenchmark implements AutoCloseable {
   static final int WARM_ROUNDS = 2;
   private static final int RECORDS = 500_000;
-  private static final double GIGABYTES = 1e-9 * RECORDS * BenchmarkLoadGenerator.RECORD_SIZE;
+  private static final long ROUND_BYTES = (long) RECORDS * BenchmarkLoadGenerator.RECORD_SIZE;
+  private static final double GIGABYTES = 1e-9 * ROUND_BYTES;
   private static final int HANDSHAKES = 400;
   private static final double FRESH_GOAL = 0.7;
 
@@ -61,6 +68,10 @@ final class ProductionLoadBenchmark implements AutoCloseable {
   private final ProductionLoadClient client;
   private final CpuFloorBenchmark floors;
   private int topicCounter;
+
+  /** The producer's shortest round against any broker, for each load. */
+  private final Map<ProductionBenchmarkWorkload, Duration> fastestProduce =
+      new EnumMap<>(ProductionBenchmarkWorkload.class);
 
   private ProductionLoadBenchmark(BenchmarkRun run) {
     this.run = run;
@@ -127,17 +138,42 @@ final class ProductionLoadBenchmark implements AutoCloseable {
     for (int i = 0; i < steps.size(); i++) {
       int index = i;
       Step step = steps.get(i);
+      double[] paced = pacedFloors(load, step);
       double floor = step.floor().getAsDouble();
       String unit = ", " + step.operation().unit;
       double freshGoal = Double.isNaN(step.warmGoal()) ? Double.NaN : FRESH_GOAL;
-      addRow(step.label() + ", fresh" + unit, costs, cost -> cost[index][0], floor, freshGoal);
+      addRow(
+          step.label() + ", fresh" + unit,
+          costs,
+          cost -> cost[index][0],
+          floor,
+          paced[0],
+          freshGoal);
       addRow(
           step.label() + ", warm" + unit,
           costs,
           cost -> warmMean(cost[index]),
           floor,
+          warmMean(paced),
           step.warmGoal());
     }
+  }
+
+  /** Returns the paced floor of each round, which is NaN unless the step produces. */
+  private double[] pacedFloors(ProductionBenchmarkWorkload load, Step step) {
+    int rounds = run.options().rounds();
+    if (step.operation() != Operation.PRODUCE) {
+      return DoubleStream.generate(() -> Double.NaN).limit(rounds).toArray();
+    }
+    Duration roundTime = requireNonNull(fastestProduce.get(load));
+    double[] costs = floors.producePaced(load, rounds, ROUND_BYTES, roundTime);
+    System.err.printf(
+        Locale.ROOT,
+        "  paced floor, %s: %s s/GB; %.1f s a round%n",
+        step.label(),
+        Arrays.stream(costs).mapToObj(BenchmarkResult::formatValue).collect(joining(" ")),
+        roundTime.toMillis() / 1e3);
+    return costs;
   }
 
   private static double warmMean(double[] rounds) {
@@ -149,6 +185,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       Map<BrokerUnderTest, double[][]> costs,
       ToDoubleFunction<double[][]> figure,
       double floor,
+      double pacedFloor,
       double goal) {
     ToDoubleFunction<BrokerUnderTest> column =
         broker -> costs.containsKey(broker) ? figure.applyAsDouble(costs.get(broker)) : Double.NaN;
@@ -159,6 +196,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
             column.applyAsDouble(BrokerUnderTest.KAFKA_4_4_0),
             column.applyAsDouble(BrokerUnderTest.CASTELLAN),
             floor,
+            pacedFloor,
             goal));
   }
 
@@ -233,7 +271,14 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       ProductionBenchmarkWorkload load,
       String topic) {
     switch (operation) {
-      case PRODUCE -> client.produce(broker, load, topic, RECORDS);
+      case PRODUCE -> {
+        long startNanos = System.nanoTime();
+        client.produce(broker, load, topic, RECORDS);
+        fastestProduce.merge(
+            load,
+            Duration.ofNanos(System.nanoTime() - startNanos),
+            BinaryOperator.minBy(Comparator.naturalOrder()));
+      }
       case CONSUME -> client.consume(broker, load, topic, RECORDS);
       case HANDSHAKE -> client.connect(broker, HANDSHAKES);
     }

@@ -9,11 +9,19 @@ import java.util.function.ToDoubleFunction;
  * unit of work, or NaN if they were not measured.
  *
  * @param floor the least CPU time that any server needs for this work on this machine
+ * @param pacedFloor the same work at the producer's pace and with a growing log; see {@link
+ *     CpuFloorBenchmark#producePaced}
  * @param goal the target for Castellan's ratio to Kafka 4.4.0, or NaN if there is none
  */
 record ProductionLoadBenchmarkRow(
-    String label, double kafka3, double kafka4, double castellan, double floor, double goal) {
-  private static final String FORMAT = "%-38s %8s %8s %10s %8s %16s %12s   %s";
+    String label,
+    double kafka3,
+    double kafka4,
+    double castellan,
+    double floor,
+    double pacedFloor,
+    double goal) {
+  private static final String FORMAT = "%-38s %8s %8s %10s %8s %8s %16s %12s %12s   %s";
 
   static final String HEADER =
       String.format(
@@ -24,8 +32,10 @@ record ProductionLoadBenchmarkRow(
           "4.4.0",
           "Castellan",
           "floor",
+          "paced",
           "Castellan/4.4.0",
           "floor/4.4.0",
+          "paced/4.4.0",
           "goal");
 
   /** Returns the median of each value, given one row's results from several runs. */
@@ -36,6 +46,7 @@ record ProductionLoadBenchmarkRow(
         median(runs, ProductionLoadBenchmarkRow::kafka4),
         median(runs, ProductionLoadBenchmarkRow::castellan),
         median(runs, ProductionLoadBenchmarkRow::floor),
+        median(runs, ProductionLoadBenchmarkRow::pacedFloor),
         runs.get(0).goal);
   }
 
@@ -55,8 +66,10 @@ record ProductionLoadBenchmarkRow(
             value(kafka4),
             value(castellan),
             value(floor),
+            value(pacedFloor),
             ratio(castellan),
             ratio(floor),
+            ratio(pacedFloor),
             verdict())
         .stripTrailing();
   }
@@ -73,8 +86,14 @@ record ProductionLoadBenchmarkRow(
     if (Double.isNaN(goal) || Double.isNaN(castellan / kafka4)) {
       return "";
     }
-    String missed = floor / kafka4 > goal ? "MISSED, goal is below the floor" : "MISSED";
     return String.format(
-        Locale.ROOT, "<= %.2f %s", goal, castellan / kafka4 <= goal ? "met" : missed);
+        Locale.ROOT, "<= %.2f %s", goal, castellan / kafka4 <= goal ? "met" : missed());
+  }
+
+  private String missed() {
+    if (floor / kafka4 > goal) {
+      return "MISSED, goal is below the floor";
+    }
+    return pacedFloor / kafka4 > goal ? "MISSED, goal is below the paced floor" : "MISSED";
   }
 }
