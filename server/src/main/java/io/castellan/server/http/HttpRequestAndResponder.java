@@ -30,7 +30,10 @@ public final class HttpRequestAndResponder {
   HttpRequestAndResponder(HttpConnection connection, HttpRequest request) {
     this.connection = connection;
     this.request = request;
-    QueryStringDecoder uri = new QueryStringDecoder(request.uri());
+    // By default Netty also splits parameters at a semicolon, which would turn the znode path /a;b
+    // into /a.
+    QueryStringDecoder uri =
+        QueryStringDecoder.builder().semicolonIsNormalChar(true).build(request.uri());
     this.path = uri.path();
     this.query = uri.parameters();
   }

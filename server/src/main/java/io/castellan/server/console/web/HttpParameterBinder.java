@@ -62,6 +62,22 @@ final class HttpParameterBinder {
     return type.cast(toRecord("", type, values));
   }
 
+  /**
+   * Checks that the Java record has a component for each of the given parameter names.
+   *
+   * @param prefix the path of a nested record in the request, for the error message
+   */
+  static void requireKnown(String prefix, Class<?> type, Iterable<String> parameters) {
+    List<String> names =
+        Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
+    for (String parameter : parameters) {
+      if (!names.contains(parameter)) {
+        throw WebConsoleException.badRequest(
+            prefix + parameter + " is not a known field. The fields are " + names + ".");
+      }
+    }
+  }
+
   /** Returns whether the HTTP parameter for this Java record component is required. */
   static boolean isRequired(RecordComponent component) {
     return !DEFAULTS.containsKey(component.getType()) && !isNullable(component);
@@ -152,13 +168,7 @@ final class HttpParameterBinder {
 
   private static Object toRecord(String prefix, Class<?> type, JsonNode values) {
     RecordComponent[] components = type.getRecordComponents();
-    List<String> names = Arrays.stream(components).map(RecordComponent::getName).toList();
-    for (Map.Entry<String, JsonNode> field : values.properties()) {
-      if (!names.contains(field.getKey())) {
-        throw WebConsoleException.badRequest(
-            prefix + field.getKey() + " is not a known field. The fields are " + names + ".");
-      }
-    }
+    requireKnown(prefix, type, values::fieldNames);
     Class<?>[] types = new Class<?>[components.length];
     @Nullable Object[] arguments = new Object[components.length];
     for (int i = 0; i < components.length; i++) {

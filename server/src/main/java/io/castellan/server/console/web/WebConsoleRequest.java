@@ -107,7 +107,12 @@ final class WebConsoleRequest {
     Map<String, List<String>> fields = new LinkedHashMap<>(http.parameters());
     if (hasContentType(FORM_TYPE)) {
       try {
-        fields.putAll(new QueryStringDecoder(body, false).parameters());
+        fields.putAll(
+            QueryStringDecoder.builder()
+                .hasPath(false)
+                .semicolonIsNormalChar(true)
+                .build(body)
+                .parameters());
       } catch (IllegalArgumentException e) {
         throw WebConsoleException.badRequest("The form data is not URL-encoded correctly.");
       }

@@ -169,6 +169,10 @@ public final class WebConsoleRequestDispatcher {
       throw WebConsoleException.forbidden(
           "The console is read-only (castellan.console.read.only).");
     }
+    if (request.isApi()) {
+      // The API asks for no confirmation, so an ignored typo such as ?verison=3 could delete data.
+      HttpParameterBinder.requireKnown("", route.inputType(), request.http().parameters().keySet());
+    }
     I input = HttpParameterBinder.bind(route.inputType(), fields, request.json());
     String consequences = route.consequences(input);
     if (consequences != null && !request.isApi() && !fields.containsKey(CONFIRMED_FIELD)) {

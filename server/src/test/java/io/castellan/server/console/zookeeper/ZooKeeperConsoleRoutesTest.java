@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -84,6 +85,28 @@ class ZooKeeperConsoleRoutesTest {
       String html = browser.get(page).expect(200).expectText("&lt;img src=x&gt;").body();
       assertFalse(html.contains("<img src=x") || html.contains("<script>alert"), html);
     }
+  }
+
+  @Test
+  void semicolonInQueryIsPartOfTheZnodePath() throws Exception {
+    create("/lock", new byte[0]);
+    create("/lock;1", new byte[0]);
+
+    api.api("DELETE", ZNODES + "?path=/lock;1", Map.of()).expect(200);
+
+    assertNull(zooKeeper.exists("/lock;1", false));
+    assertNotNull(zooKeeper.exists("/lock", false));
+  }
+
+  @Test
+  void deleteWithMisspelledQueryParameterIsRejected() throws Exception {
+    create("/guarded", new byte[0]);
+
+    api.api("DELETE", ZNODES + "?path=/guarded&verison=7", Map.of())
+        .expect(400)
+        .expectText("verison is not a known field");
+
+    assertNotNull(zooKeeper.exists("/guarded", false));
   }
 
   @Test
