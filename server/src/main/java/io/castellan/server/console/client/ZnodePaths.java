@@ -24,6 +24,14 @@ public final class ZnodePaths {
     return path;
   }
 
+  /**
+   * Validates the path of a znode to create. The path of a sequential znode may end with a slash,
+   * because ZooKeeper appends the sequence number.
+   */
+  public static void validateNew(String path, boolean sequential) {
+    validate(sequential ? path + "0" : path);
+  }
+
   private static boolean isForbidden(int c) {
     return Character.isISOControl(c) || (c >= 0xd800 && c <= 0xf8ff) || c >= 0xfff0;
   }

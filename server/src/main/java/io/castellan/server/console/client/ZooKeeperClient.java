@@ -247,7 +247,8 @@ public final class ZooKeeperClient {
 
   /** Creates a znode and returns its path, which has a suffix if the znode is sequential. */
   public String create(String path, byte @Nullable [] data, List<Acl> acl, CreateMode mode) {
-    String operation = "create " + ZnodePaths.validate(path);
+    ZnodePaths.validateNew(path, mode.isSequential());
+    String operation = "create " + path;
     requireOwnPermission(List.of(ZnodePaths.parent(path)), Permission.CREATE.bit(), operation);
     Operation<Create.Response> create = (zk, done) -> zk.create(path, data, acl, mode, done);
     return value(session.run(create), operation).path();
@@ -255,7 +256,7 @@ public final class ZooKeeperClient {
 
   /** Creates the missing ancestors of a path, without data. */
   public void createParents(String path, List<Acl> acl) {
-    ZnodePaths.validate(path);
+    ZnodePaths.validate(ZnodePaths.parent(path));
     for (int slash = path.indexOf('/', 1); slash > 0; slash = path.indexOf('/', slash + 1)) {
       String ancestor = path.substring(0, slash);
       ZkOperationResult<Exists.Response> exists =

@@ -36,7 +36,7 @@ final class ZnodeAdminActions {
       @OpenApiDescription("Appends a sequence number to the name") boolean sequential,
       @OpenApiDescription("Creates missing ancestors, with the same ACL") boolean createParents) {
     NewZnode {
-      ZnodePaths.validate(path);
+      ZnodePaths.validateNew(path, sequential);
     }
   }
 

@@ -88,6 +88,17 @@ class ZooKeeperConsoleRoutesTest {
   }
 
   @Test
+  void sequenceNumberAloneCanBeTheNameOfAZnode() throws Exception {
+    api.api("POST", ZNODES, Map.of("path", "/queue/", "createParents", true)).expect(400);
+    assertNull(zooKeeper.exists("/queue", false));
+
+    api.api("POST", ZNODES, Map.of("path", "/queue/", "createParents", true, "sequential", true))
+        .expect(200);
+
+    assertEquals(List.of("0000000000"), zooKeeper.getChildren("/queue", false));
+  }
+
+  @Test
   void semicolonInQueryIsPartOfTheZnodePath() throws Exception {
     create("/lock", new byte[0]);
     create("/lock;1", new byte[0]);
