@@ -200,6 +200,9 @@ class AccessControlConsoleRoutesTest {
     api.api("PUT", "/access/quotas", Map.of("user", "x", "key", "producer_byte_rate", "value", -1))
         .expect(400)
         .expectText("greater than 0");
+    api.api("PUT", "/access/quotas", Map.of("user", "..", "key", "producer_byte_rate", "value", 1))
+        .expect(400)
+        .expectText("not valid znode names");
   }
 
   @Test

@@ -71,6 +71,13 @@ public final class EntityConfigUpdater {
    * client's next request sees it.
    */
   public void apply(Change change, boolean validateOnly, Consumer<KafkaAdminApiError> done) {
+    if ((path + "/").contains("/./") || (path + "/").contains("/../")) {
+      done.accept(
+          new KafkaAdminApiError(
+              ErrorCode.INVALID_REQUEST,
+              "The names . and .. cannot have a config, because they are not valid znode names."));
+      return;
+    }
     zkStores
         .entityAdmin()
         .read(
