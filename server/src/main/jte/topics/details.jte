@@ -41,7 +41,7 @@
       @template.components.pager(page = page, list = model.partitions())
     </section>
   `)
-  @if(!page.isReadOnly())
+  @if(!page.isReadOnly() && !model.internal())
     <section class="card padded">
       <h2>Add partitions</h2>
       @template.components.actionForm(page = page, action = WebConsoleUrlBuilder.path("topics", model.name(), "partitions"), cssClass = "form inline", content = @`

@@ -1,6 +1,7 @@
 <%-- The heading and the tabs that all pages of one topic share. --%>
 @import gg.jte.Content
 @import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.topics.InternalTopics
 @import io.castellan.server.console.web.WebConsoleTemplateContext
 @param WebConsoleTemplateContext page
 @param String topic
@@ -8,9 +9,13 @@
 @template.layout(page = page, title = topic, content = @`
   <header class="page-header">
     <div><a class="breadcrumb" href="/topics">Topics</a><h1>${topic}</h1></div>
-    @template.components.actionForm(page = page, action = WebConsoleUrlBuilder.path("topics", topic), method = "DELETE", cssClass = "form inline", content = @`
-      <button class="danger">Delete topic</button>
-    `)
+    @if(InternalTopics.contains(topic))
+      <span class="badge">Internal</span>
+    @else
+      @template.components.actionForm(page = page, action = WebConsoleUrlBuilder.path("topics", topic), method = "DELETE", cssClass = "form inline", content = @`
+        <button class="danger">Delete topic</button>
+      `)
+    @endif
   </header>
   <nav class="tabs" aria-label="Topic">
     @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("topics", topic), label = "Partitions")

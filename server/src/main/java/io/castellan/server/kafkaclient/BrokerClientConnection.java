@@ -102,7 +102,10 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
           pending.encode(
               ctx.alloc(), codecs, oldestCorrelationId + inFlight.size(), config.clientId());
     } catch (IllegalArgumentException encodeFailure) {
-      pending.callback().onFailure(pending.api() + " v" + pending.version() + ": " + encodeFailure);
+      pending
+          .callback()
+          .onInvalidRequest(
+              pending.api() + " v" + pending.version() + ": " + encodeFailure.getMessage());
       return;
     }
     inFlight.add(pending);

@@ -38,6 +38,14 @@ public interface BrokerResponseCallback<R extends Record> {
   }
 
   /**
+   * Handles a request that cannot be encoded, for example because a string is too long. It was not
+   * sent. Treated as any other failure by default.
+   */
+  default void onInvalidRequest(String reason) {
+    onFailure(reason);
+  }
+
+  /**
    * Handles a response that exceeds {@link BrokerClientConfig#maxResponseBytes}. Treated as any
    * other failure by default.
    */

@@ -150,6 +150,12 @@ final class NegotiatingBrokerConnection implements AutoCloseable {
           }
 
           @Override
+          public void onInvalidRequest(String reason) {
+            result.completeExceptionally(
+                WebConsoleException.badRequest("Cannot send " + reason + "."));
+          }
+
+          @Override
           public void onResponseTooLarge(String reason) {
             result.completeExceptionally(
                 new ResponseTooLargeException(client.peer(), api.displayName()));

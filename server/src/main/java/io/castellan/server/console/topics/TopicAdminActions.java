@@ -68,6 +68,7 @@ final class TopicAdminActions {
   }
 
   static String delete(WebConsoleSession session, TopicConsoleRoutes.TopicName input) {
+    InternalTopics.reject(input.topic(), "delete");
     // DeleteTopics v6 replaced the list of topic names with a list of topic names or ids.
     UnsentKafkaApiCall<?, DeleteTopics.Response> call =
         UnsentKafkaApiCall.byVersion(
@@ -89,6 +90,7 @@ final class TopicAdminActions {
   }
 
   static String addPartitions(WebConsoleSession session, PartitionCount input) {
+    InternalTopics.reject(input.topic(), "add partitions to");
     CreatePartitions.Request request =
         new CreatePartitions.Request(
             List.of(new CreatePartitions.Request.Topic(input.topic(), input.count(), null)),

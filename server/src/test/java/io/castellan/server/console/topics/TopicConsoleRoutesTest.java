@@ -134,6 +134,34 @@ class TopicConsoleRoutesTest {
   }
 
   @Test
+  void internalTopicCannotBeDeletedOrGivenMorePartitions() throws Exception {
+    String page = "/topics/__consumer_offsets";
+    // Looking up a group's coordinator creates the topic.
+    admin.listConsumerGroupOffsets("any").all().get();
+    int partitions = partitionCount("__consumer_offsets");
+
+    console.api("DELETE", page, "").expect(400).expectText("internal topic");
+    console
+        .api("POST", page + "/partitions", Map.of("count", partitions + 1))
+        .expect(400)
+        .expectText("internal topic");
+
+    assertEquals(partitions, partitionCount("__consumer_offsets"));
+    String html = console.get(page).expect(200).body();
+    assertFalse(html.contains("Delete topic") || html.contains("Add partitions"), html);
+  }
+
+  @Test
+  void configValueThatExceedsTheProtocolsStringLimitIsABadRequest() {
+    create("overlong", 1);
+
+    console
+        .api("PUT", "/topics/overlong/configs/segment.ms", Map.of("value", "1".repeat(40_000)))
+        .expect(400)
+        .expectText("String is too long: 40000 bytes");
+  }
+
+  @Test
   void viewingMissingTopicDoesNotAutoCreateIt() throws Exception {
     console.get("/topics/missing").expect(404).expectText("does not exist");
 

@@ -1,0 +1,33 @@
+package io.castellan.server.console.topics;
+
+import io.castellan.server.console.common.WebConsoleException;
+import java.util.Set;
+
+/**
+ * The topics in which Kafka's coordinators store their state. Brokers accept requests to delete
+ * them or to add partitions, but either loses that state, so the console offers neither.
+ */
+public final class InternalTopics {
+  private static final Set<String> NAMES =
+      Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
+
+  private InternalTopics() {}
+
+  /** Returns whether a topic is one of Kafka's internal topics. */
+  public static boolean contains(String topic) {
+    return NAMES.contains(topic);
+  }
+
+  /**
+   * Throws a 400 failure if the topic is internal.
+   *
+   * @param attempt what was attempted, to follow "Cannot" and precede the topic's name
+   */
+  static void reject(String topic, String attempt) {
+    if (contains(topic)) {
+      throw WebConsoleException.badRequest(
+          "Cannot %s internal topic %s: the coordinators would lose the state that they store in it. If you intend that, use kafka-topics.sh."
+              .formatted(attempt, topic));
+    }
+  }
+}
