@@ -44,7 +44,7 @@
                   <td class="numeric">${bytes(directory.sizeBytes())}</td>
                   <td class="numeric">${bytes(directory.freeBytes())}</td>
                   <td class="numeric">${bytes(directory.totalBytes())}</td>
-                  <td>@template.brokers.volumeUse(directory.usedPercent())</td>
+                  <td>@template.components.diskUse(directory.usedPercent())</td>
                 @endif
               </tr>
             @endfor

@@ -12,7 +12,7 @@
     @endif
     !{long running = model.brokers().stream().filter(BrokerList.BrokerSummary::live).count();}
     <dl class="stats">
-      @template.components.stat(label = "Running", value = running + " of " + model.brokers().size())
+      @template.components.stat(label = "Brokers up", value = running + " of " + model.brokers().size())
       @template.components.stat(label = "Replicas", value = number(model.brokers().stream().mapToInt(BrokerList.BrokerSummary::replicas).sum()))
       @template.components.stat(label = "Replicas out of sync", value = number(model.brokers().stream().mapToInt(BrokerList.BrokerSummary::outOfSyncReplicas).sum()))
       @template.components.stat(label = "Preferred leaders to elect", value = number(model.electablePartitions()))
@@ -36,7 +36,7 @@
               <td class="numeric">@if(broker.outOfSyncReplicas() > 0)<span class="badge warning">${number(broker.outOfSyncReplicas())} out of sync</span> @endif${number(broker.replicas())}</td>
               <td class="numeric">${number(broker.leaders())}</td>
               <td class="numeric">${bytes(broker.sizeBytes())}</td>
-              <td>@template.brokers.volumeUse(broker.highestUsedPercent())</td>
+              <td>@template.components.diskUse(broker.highestUsedPercent())</td>
             </tr>
           @endfor
           </tbody>

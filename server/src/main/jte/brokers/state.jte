@@ -6,6 +6,6 @@
 @elseif(broker.logDirs().stream().anyMatch(BrokerLogDirectory::offline))
   <span class="badge error">Log directory offline</span>
 @else
-  <span class="badge ok">Running</span>
+  <span class="badge ok">Up</span>
 @endif
 @if(broker.controller())<span class="badge accent">Controller</span>@endif

@@ -17,10 +17,10 @@
   <section class="card padded">
     <div class="actions message-heading">
       <h2>Partition ${model.partition()}, offset ${model.offset()}</h2>
-      <nav class="actions" aria-label="Show as">
+      <nav class="formats" aria-label="Show as">
         @for(KeyValueDisplayFormat view : List.of(KeyValueDisplayFormat.JSON, KeyValueDisplayFormat.TEXT, KeyValueDisplayFormat.HEX))
           !{boolean current = view == Objects.requireNonNullElse(input.view(), KeyValueDisplayFormat.JSON);}
-          <a class="button small ${current ? "primary" : ""}" aria-current="${current ? "true" : null}" href="${page.urlWith("view", view.parameter())}">${view.label()}</a>
+          <a aria-current="${current ? "true" : null}" href="${page.urlWith("view", view.parameter())}">${view.label()}</a>
         @endfor
       </nav>
       <a href="${WebConsoleUrlBuilder.withParameter(WebConsoleUrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset())}">Browse from here</a>

@@ -1,7 +1,6 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.common.WebConsoleUrlBuilder
 @import io.castellan.server.console.health.BrokerHealth
-@import io.castellan.server.console.health.ClusterProblemDetector
 @import io.castellan.server.console.overview.KafkaClusterSummary
 @param KafkaClusterSummary kafka
 <section class="card brokers" aria-labelledby="brokers-title">
@@ -16,7 +15,6 @@
       </thead>
       <tbody>
       @for(BrokerHealth broker : kafka.brokers())
-        !{Integer used = broker.diskUsedPercent();}
         <tr>
           <th scope="row">
             <a href="${WebConsoleUrlBuilder.path("brokers", broker.id())}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
@@ -30,13 +28,7 @@
           <td class="mono">${broker.address() == null ? "–" : broker.address()}@if(broker.rack() != null) <span class="badge" title="Rack">${broker.rack()}</span>@endif</td>
           <td class="numeric">${number(broker.leaders())}</td>
           <td class="numeric">${number(broker.replicas())}</td>
-          <td>
-            @if(used == null)
-              –
-            @else
-              <progress max="100" value="${used}" aria-hidden="true" class="${used >= ClusterProblemDetector.DISK_CRITICAL_PERCENT ? "error" : used >= ClusterProblemDetector.DISK_WARNING_PERCENT ? "warning" : "accent"}"></progress> ${used}%
-            @endif
-          </td>
+          <td>@template.components.diskUse(broker.diskUsedPercent())</td>
         </tr>
       @endfor
       </tbody>

@@ -13,7 +13,7 @@
   <div class="toolbar">
     <h2>Data <small>${bytes((long) znode.stat().dataLength())}</small></h2>
     @if(!isEmpty)
-      <nav class="znode-formats" aria-label="Format">
+      <nav class="formats" aria-label="Format">
         @for(var option : view.available())
           <a href="${page.urlWith("format", option.name().toLowerCase(Locale.ROOT))}" aria-current="${option == view.format() ? "true" : null}">${option.label()}</a>
         @endfor

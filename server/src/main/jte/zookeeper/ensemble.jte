@@ -38,8 +38,8 @@
             <tr>
               <th scope="row">${member.address().toString()} @if(member.id() != null)<small>id ${member.id()}</small>@endif</th>
               <td>
-                @if(!member.reachable())<span class="badge error">unreachable</span>
-                @else<span class="badge ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "warning"}">${member.role().label()}</span>@endif
+                @if(!member.reachable())<span class="badge error">Unreachable</span>
+                @else<span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "warning"}">${member.role().label()}</span>@endif
               </td>
               @if(figures == null)
                 <td colspan="6" class="muted wrap">${member.problem()}</td>
