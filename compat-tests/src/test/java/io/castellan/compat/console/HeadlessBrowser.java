@@ -31,6 +31,9 @@ import org.openqa.selenium.remote.RemoteWebDriver;
  * Every method waits until what it needs is on the page.
  */
 final class HeadlessBrowser implements AutoCloseable {
+  static final int DEFAULT_WIDTH = 1280;
+
+  private static final int HEIGHT = 900;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final ServerProcess chromeDriver;
@@ -58,7 +61,7 @@ final class HeadlessBrowser implements AutoCloseable {
                 "--disable-dev-shm-usage",
                 "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
                 "--hide-scrollbars",
-                "--window-size=1280,900",
+                "--window-size=" + DEFAULT_WIDTH + "," + HEIGHT,
                 "--user-data-dir=" + directory.resolve("profile"));
     if (System.getProperty("user.name").equals("root")) {
       // Chromium refuses to start as root unless its sandbox is disabled.
@@ -212,20 +215,17 @@ final class HeadlessBrowser implements AutoCloseable {
     return String.valueOf(driver.executeScript("return " + expression));
   }
 
-  /** Returns by how many pixels the page is too wide for a window of the given width. */
-  String horizontalOverflowAt(int width) {
-    Dimension original = driver.manage().window().getSize();
-    driver.manage().window().setSize(new Dimension(width, original.height));
-    try {
-      // Wait two animation frames, because charts are resized one frame after the window.
-      return String.valueOf(
-          driver.executeAsyncScript(
-              "requestAnimationFrame(() => requestAnimationFrame(() =>"
-                  + " arguments[0](document.documentElement.scrollWidth -"
-                  + " document.documentElement.clientWidth)))"));
-    } finally {
-      driver.manage().window().setSize(original);
-    }
+  /** Changes the width of the window, and waits until the page has adapted to it. */
+  HeadlessBrowser resize(int width) {
+    driver.manage().window().setSize(new Dimension(width, HEIGHT));
+    // Wait two animation frames, because charts are resized one frame after the window.
+    driver.executeAsyncScript("requestAnimationFrame(() => requestAnimationFrame(arguments[0]))");
+    return await("a width of " + width, () -> evaluate("innerWidth").equals(String.valueOf(width)));
+  }
+
+  /** Returns by how many pixels the page is too wide for the window. */
+  String horizontalOverflow() {
+    return evaluate("document.documentElement.scrollWidth - document.documentElement.clientWidth");
   }
 
   void saveScreenshot(Path file) throws IOException {

@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
 
 /**
  * A test cluster of three processes. Each runs a ZooKeeper server, a broker with SASL and ACLs
- * enabled, and the web console. The user {@code admin} is a super user, and the user {@code guest}
- * has no ACLs.
+ * enabled, and the web console. The user {@code admin} is a super user. The users {@code operator}
+ * and {@code guest} start without ACLs. A broker that is down fires an alert, and so does a lag
+ * above 50 in the group {@code stalled}.
  */
 final class SecuredWebConsoleTestCluster implements AutoCloseable {
   static final List<Integer> IDS = List.of(1, 2, 3);
@@ -32,11 +33,13 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
   private record Ports(int client, int quorum, int election, int kafka, int console) {}
 
   private final Path directory;
+  private final String webhookUrl;
   private final List<Ports> ports = new ArrayList<>();
   private final Map<Integer, ServerProcess> running = new TreeMap<>();
 
-  SecuredWebConsoleTestCluster(Path directory) throws IOException {
+  SecuredWebConsoleTestCluster(Path directory, String webhookUrl) throws IOException {
     this.directory = directory;
+    this.webhookUrl = webhookUrl;
     while (ports.size() < IDS.size()) {
       ports.add(
           new Ports(
@@ -99,16 +102,22 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
             "sasl.mechanism.inter.broker.protocol=PLAIN",
             "listener.name.sasl_plaintext.plain.sasl.jaas.config="
                 + ADMIN_LOGIN
-                + " user_admin=\"admin-secret\" user_guest=\"guest-secret\";",
+                + " user_admin=\"admin-secret\" user_guest=\"guest-secret\""
+                + " user_operator=\"operator-secret\";",
             "authorizer.class.name=kafka.security.authorizer.AclAuthorizer",
             "super.users=User:admin",
             "default.replication.factor=3",
             "offsets.topic.num.partitions=3",
+            "share.coordinator.state.topic.num.partitions=1",
             "group.initial.rebalance.delay.ms=0",
             "auto.leader.rebalance.enable=false",
             "controlled.shutdown.enable=false",
             "castellan.console.listener=127.0.0.1:" + ports(id).console(),
             "castellan.console.history.interval.ms=2000",
+            "castellan.console.alert.webhook.url=" + webhookUrl,
+            "castellan.console.alert.problems=broker_down,high_lag",
+            "castellan.console.alert.lag.thresholds=stalled:50",
+            "castellan.console.alert.hold.ms=0",
             "castellan.console.command.config=client.properties"));
   }
 

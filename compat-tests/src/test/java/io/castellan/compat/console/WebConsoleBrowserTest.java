@@ -7,32 +7,49 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.sun.net.httpserver.HttpServer;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.data.Stat;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,7 +71,12 @@ import org.openqa.selenium.Keys;
 @SuppressWarnings("NullAway.Init")
 class WebConsoleBrowserTest {
   private static final String MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>";
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
+
+  private static final String CLIPPED_TABS_AND_CONFIG_VALUES =
+      "[...document.querySelectorAll('.tabs a, #configs td')]"
+          + ".filter(element => element.getBoundingClientRect().right > innerWidth).length";
 
   private static final List<String> PAGES =
       List.of(
@@ -93,6 +115,9 @@ class WebConsoleBrowserTest {
           "/topics/missing",
           "/login");
 
+  private static final List<String> webhookBodies = new CopyOnWriteArrayList<>();
+
+  private static HttpServer webhook;
   private static Path downloads;
   private static SecuredWebConsoleTestCluster cluster;
   private static HeadlessBrowser browser;
@@ -102,7 +127,7 @@ class WebConsoleBrowserTest {
   @BeforeAll
   static void startClusterAndLogIn(@TempDir Path directory) throws Exception {
     assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
-    cluster = new SecuredWebConsoleTestCluster(directory);
+    cluster = new SecuredWebConsoleTestCluster(directory, startWebhook());
     downloads = directory.resolve("downloads");
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
     admin = Admin.create(cluster.clientConfig());
@@ -119,6 +144,33 @@ class WebConsoleBrowserTest {
     }
     producer.flush();
     commit("billing", "orders", 40);
+    admin
+        .createAcls(
+            List.of(
+                allowOperator(ResourceType.CLUSTER, "kafka-cluster"),
+                allowOperator(ResourceType.TOPIC, "drained")))
+        .all()
+        .get();
+  }
+
+  /** Starts a server that collects alert notifications, and returns its URL. */
+  private static String startWebhook() throws IOException {
+    webhook = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    webhook.createContext(
+        "/",
+        exchange -> {
+          webhookBodies.add(new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    webhook.start();
+    return "http://127.0.0.1:" + webhook.getAddress().getPort() + "/";
+  }
+
+  private static AclBinding allowOperator(ResourceType type, String name) {
+    return new AclBinding(
+        new ResourcePattern(type, name, PatternType.LITERAL),
+        new AccessControlEntry("User:operator", "*", AclOperation.ALL, AclPermissionType.ALLOW));
   }
 
   @AfterEach
@@ -132,6 +184,9 @@ class WebConsoleBrowserTest {
       if (resource != null) {
         resource.close();
       }
+    }
+    if (webhook != null) {
+      webhook.stop(0);
     }
   }
 
@@ -177,7 +232,7 @@ class WebConsoleBrowserTest {
         () ->
             browser.press(Keys.TAB).evaluate("document.activeElement.innerText").equals("orders"));
 
-    browser.press(Keys.ENTER).expect("In-sync replicas");
+    browser.press(Keys.ENTER).expect("In-sync replicas", "Size of one replica", " KiB");
   }
 
   @Test
@@ -199,6 +254,12 @@ class WebConsoleBrowserTest {
     browser.click("Hex").expect("7b 22 6f 72");
     browser.click("Text").expect("{\"order\":42,");
 
+    open("/topics/orders/messages")
+        .type("Key contains", "customer-16")
+        .click("Search")
+        .expect("17 records");
+
+    open("/topics/orders/messages?time=2000-01-01T00:00").expect("Oldest first", "\"order\":0,");
     open("/topics/orders/messages?time=2999-01-01T00:00").expect("No messages from here on");
   }
 
@@ -216,12 +277,17 @@ class WebConsoleBrowserTest {
 
     open("/topics/comments/messages").click("Live tail").expect("Pause");
     producer.send(new ProducerRecord<>("comments", "tailed " + MARKUP)).get();
-    browser.expect("tailed " + MARKUP);
+    browser.expect("tailed " + MARKUP).click("Pause").expect("Paused.");
     assertEquals(0, browser.count("#injected, img[src=x]"));
 
     open("/topics/comments/messages").click("Export").click("CSV");
-    browser.await("the exported file", () -> downloadedCsv().contains("tailed " + MARKUP));
-    assertTrue(downloadedCsv().contains("'=1+1"), downloadedCsv());
+    browser.await("the CSV file", () -> downloaded(".csv").contains("tailed " + MARKUP));
+    assertTrue(downloaded(".csv").contains("'=1+1"), downloaded(".csv"));
+
+    browser.type("Header contains", "note=<img").click("Search").expect("1 record");
+    browser.click("Export").click("JSON Lines");
+    browser.await("the JSON Lines file", () -> downloaded(".jsonl").contains("\"=1+1\""));
+    assertEquals(1, downloaded(".jsonl").lines().count());
   }
 
   @Test
@@ -231,6 +297,8 @@ class WebConsoleBrowserTest {
         .click("audit/eu")
         .expect("Committed offset", "70", "30")
         .expectElement("figure canvas");
+    String timeLag = "document.querySelector('tbody tr').cells[5].innerText";
+    browser.await("a time lag", () -> browser.evaluate(timeLag).matches("[1-9].*(s|min)"));
 
     browser.click("Reset offsets").select("Reset to", "The current offset").type("Shift by", "-20");
     browser.click("Preview").expect("Back by 20");
@@ -244,9 +312,78 @@ class WebConsoleBrowserTest {
   }
 
   @Test
-  void brokerPageShowsLogDirsAndClientsAndAllowsConfigEdits() {
+  void lagAboveThresholdFiresAlertUntilTheGroupCatchesUp() throws Exception {
+    commit("stalled", "orders", 0);
+    open("/").expect("stalled", "Firing");
+    awaitNotification("high_lag", "firing");
+
+    commit("stalled", "orders", 100);
+    awaitNotification("high_lag", "resolved");
+    open("/").expect("None is firing");
+  }
+
+  @Test
+  void groupPageShowsMembersOfClassicAndConsumerGroups() {
+    Map.of("classic", "Classic consumer group", "consumer", "Consumer group")
+        .forEach(
+            (protocol, label) -> {
+              Map<String, Object> config = consumerConfig("shipping-" + protocol);
+              config.put("group.protocol", protocol);
+              try (KafkaConsumer<String, String> consumer = new KafkaConsumer<>(config)) {
+                consumer.subscribe(List.of("orders"));
+                expectMember("shipping-" + protocol, label, () -> consumer.poll(POLL_TIMEOUT));
+              }
+            });
+  }
+
+  @Test
+  void groupPageShowsMembersOfShareGroup() {
+    assumeTrue(CompatibilityMatrix.isFull(), "runs only with -Pfull-matrix");
+    try (KafkaShareConsumer<String, String> consumer =
+        new KafkaShareConsumer<>(consumerConfig("packing"))) {
+      consumer.subscribe(List.of("orders"));
+      expectMember("packing", "Share group", () -> consumer.poll(POLL_TIMEOUT));
+    }
+  }
+
+  @Test
+  void userResetsAndDeletesGroupWithOffsetsInZooKeeper() throws Exception {
+    ZooKeeper zooKeeper = new ZooKeeper(cluster.zooKeeperConnect(), 30_000, event -> {});
+    try {
+      String path = "/consumers";
+      for (String name : List.of("legacy", "offsets", "orders", "0")) {
+        path += "/" + name;
+        zooKeeper.create(
+            path, "63".getBytes(UTF_8), ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      }
+      browser.await("the group", () -> open("/groups?type=zookeeper").text().contains("legacy"));
+      browser.click("legacy").expect("ZooKeeper group", "63\t100\t37");
+
+      browser.click("Reset offsets").click("Preview").expect("Back by 63");
+      browser
+          .click("Apply these offsets")
+          .confirm("ZooKeeper group legacy")
+          .expect("Reset the offsets of group legacy");
+      zooKeeper.sync("/");
+      assertEquals("0", new String(zooKeeper.getData(path, false, null), UTF_8));
+
+      browser.click("Delete group").confirm("ZooKeeper group legacy").expect("Deleted group");
+      zooKeeper.sync("/");
+      assertNull(zooKeeper.exists("/consumers/legacy", false));
+    } finally {
+      zooKeeper.close();
+    }
+  }
+
+  @Test
+  void brokerPageShowsLogDirsAndClientsAndAllowsConfigEdits() throws Exception {
     open("/brokers").click("Broker 2").expect("node-2/kafka", "Online");
     browser.click("Clients").expect("castellan-console");
+    // This request connects the admin client to broker 2.
+    admin.describeLogDirs(List.of(2)).allDescriptions().get();
+    browser.await(
+        "the Java client and its version",
+        () -> open("/brokers/2/clients").text().matches("(?s).*apache-kafka-java\\t\\d+\\.\\d+.*"));
 
     browser
         .click("Config")
@@ -288,15 +425,47 @@ class WebConsoleBrowserTest {
     admin.deleteTopics(List.of("skewed")).all().get();
   }
 
+  /**
+   * The other topics have a replica on every broker, so they cannot be drained. The plan leaves
+   * them out because the operator may not describe them.
+   */
+  @Test
+  void operatorDrainsBrokerOfTheTopicsThatTheyMayDescribe() throws Exception {
+    createTopic(new NewTopic("drained", Map.of(0, List.of(3, 1))));
+    logIn("operator");
+    try {
+      open("/brokers/reassignments")
+          .select("Brokers to drain", "Broker 3")
+          .click("Propose a plan to drain")
+          .expect("Plan to drain broker 3", "drained");
+      browser
+          .type("Throttle for each broker", "")
+          .click("Execute this plan")
+          .confirm("Drain broker 3")
+          .expect("Started the reassignment of 1 partition.");
+      browser.await(
+          "replicas on brokers 1 and 2 only",
+          () ->
+              only(partitions("drained")).replicas().stream()
+                  .map(Node::id)
+                  .collect(Collectors.toSet())
+                  .equals(Set.of(1, 2)));
+    } finally {
+      admin.deleteTopics(List.of("drained")).all().get();
+      logIn("admin");
+    }
+  }
+
   @Test
   void accessControlPagesCreateAclAndScramUserAndQuota() throws Exception {
+    int aclsBefore = admin.describeAcls(AclBindingFilter.ANY).values().get().size();
     open("/access").type("Principal", "User:carol");
     browser
         .type("Resource name", "orders")
         .check("Read")
         .click("Create ACLs")
         .expect("Created 1 ACL.");
-    assertEquals(1, admin.describeAcls(AclBindingFilter.ANY).values().get().size());
+    assertEquals(aclsBefore + 1, admin.describeAcls(AclBindingFilter.ANY).values().get().size());
     browser.clickInRow("User:carol", "Delete").confirm("Delete ACL").expect("Deleted the ACL.");
 
     browser
@@ -337,9 +506,20 @@ class WebConsoleBrowserTest {
       browser.await(
           "the new data",
           () -> new String(zooKeeper.getData("/app", true, null), UTF_8).equals("v2"));
+      browser
+          .expect("Data version\n1")
+          .click("Edit ACL")
+          .type("ACL entries", "world:anyone:cdra")
+          .click("Save ACL")
+          .confirm("Replace the ACL of /app")
+          .expect("Set the ACL of /app.", "ACL version\n1");
+      zooKeeper.sync("/");
+      assertEquals(
+          ZooDefs.Perms.ALL & ~ZooDefs.Perms.WRITE,
+          only(zooKeeper.getACL("/app", new Stat())).getPerms());
       String session = "0x" + Long.toHexString(zooKeeper.getSessionId());
       open("/zookeeper/sessions").expect(session).click("Watches").expect("/app");
-      browser.click("Ensemble").expect("3 of 3", "leader");
+      browser.click("Ensemble").expect("3 of 3", "Leader");
 
       zooKeeper.addAuthInfo("digest", "owner:owner-secret".getBytes(UTF_8));
       zooKeeper.create(
@@ -392,27 +572,43 @@ class WebConsoleBrowserTest {
   }
 
   /**
-   * With {@code -Pfull-matrix}, this test also saves light and dark screenshots of each page under
-   * {@code target/}.
+   * With {@code -Pfull-matrix}, this test also saves light, dark and narrow screenshots of each
+   * page under {@code target/}.
    */
   @Test
   void everyPageFitsNarrowWindow() throws IOException {
     for (String page : PAGES) {
       open(page);
+      String name = page.replaceAll("\\W+", "-");
       if (CompatibilityMatrix.isFull()) {
-        saveInBothThemes(page.replaceAll("\\W+", "-"));
+        saveInBothThemes(name);
       }
-      assertEquals("0", browser.horizontalOverflowAt(400), page);
+      try {
+        assertEquals("0", browser.resize(400).horizontalOverflow(), page);
+        assertEquals("0", browser.evaluate(CLIPPED_TABS_AND_CONFIG_VALUES), page);
+        if (CompatibilityMatrix.isFull()) {
+          browser.saveScreenshot(SCREENSHOTS.resolve("narrow" + name + ".png"));
+        }
+      } finally {
+        browser.resize(HeadlessBrowser.DEFAULT_WIDTH);
+      }
     }
   }
 
   @Test
   @Order(Integer.MAX_VALUE)
   void webConsoleReportsKilledBrokerAsDownUntilItRestarts() throws Exception {
-    open("/").expect("3 of 3", "all in sync");
+    createTopic(new NewTopic("unreplicated", Map.of(0, List.of(3))));
+    int controller = admin.describeCluster().controller().get().id();
+    open("/")
+        .expect("3 of 3", "all in sync", "controller is node " + controller, "Leader", "Follower")
+        .expectElement("[data-chart-source$=records_in] canvas");
 
+    long killedAtMs = System.currentTimeMillis();
     cluster.kill(3);
-    browser.expect("2 of 3", "Broker 3 is down", "under-replicated", "What to do.");
+    browser.expect("2 of 3", "Broker 3 is down", "under-replicated", "What to do.", "Firing");
+    browser.expect("1 partition has no leader", "unreplicated");
+    awaitNotification("broker_down", "firing");
     if (CompatibilityMatrix.isFull()) {
       saveInBothThemes("-broker-down");
     }
@@ -421,11 +617,46 @@ class WebConsoleBrowserTest {
     browser
         .expect("3 of 3")
         .await("no problem with replicas", () -> !browser.text().contains("under-replicated"));
+    awaitNotification("broker_down", "resolved");
 
     open("/brokers").click("Elect preferred leaders").expect("Elected the preferred leader");
     browser.await(
         "preferred leaders",
         () -> partitions("orders").stream().allMatch(p -> p.replicas().get(0).equals(p.leader())));
+
+    // The restarted node shows the whole cluster too, and still has its samples from before.
+    logIn(3, "admin").expect("3 of 3");
+    browser.open(cluster.consoleUrl(3) + "/api/v1/history/live_brokers?range=10m");
+    String firstSampleMs =
+        browser.evaluate("JSON.parse(document.querySelector('pre').innerText).timesMs[0]");
+    assertTrue(Long.parseLong(firstSampleMs) < killedAtMs, browser.text());
+  }
+
+  private static void awaitNotification(String kind, String status) {
+    List<String> fields = List.of("\"kind\":\"" + kind + "\"", "\"status\":\"" + status + "\"");
+    browser.await(
+        "a notification with " + fields,
+        () -> webhookBodies.stream().anyMatch(body -> fields.stream().allMatch(body::contains)));
+  }
+
+  private static Map<String, Object> consumerConfig(String group) {
+    Map<String, Object> config = cluster.clientConfig();
+    config.put("group.id", group);
+    config.put("client.id", group + "-client");
+    config.put("key.deserializer", StringDeserializer.class);
+    config.put("value.deserializer", StringDeserializer.class);
+    return config;
+  }
+
+  /** Polls a group's only consumer until the group's page shows it with all partitions. */
+  private static void expectMember(String group, String type, Runnable poll) {
+    browser.await(
+        "the assignment of " + group,
+        () -> {
+          poll.run();
+          return open("/groups/" + group).text().contains("orders: 0–2");
+        });
+    browser.expect(type, group + "-client");
   }
 
   private static HeadlessBrowser open(String page) {
@@ -433,7 +664,12 @@ class WebConsoleBrowserTest {
   }
 
   private static void logIn(String user) {
-    open("/login")
+    logIn(1, user);
+  }
+
+  private static HeadlessBrowser logIn(int node, String user) {
+    return browser
+        .open(cluster.consoleUrl(node) + "/login")
         .type("User name", user)
         .type("Password", user + "-secret")
         .click("Log in")
@@ -484,10 +720,10 @@ class WebConsoleBrowserTest {
                     .value()));
   }
 
-  private static String downloadedCsv() throws IOException {
+  private static String downloaded(String extension) throws IOException {
     try (Stream<Path> files = Files.list(downloads)) {
       return Files.readString(
-          files.filter(file -> file.toString().endsWith(".csv")).findFirst().orElseThrow());
+          files.filter(file -> file.toString().endsWith(extension)).findFirst().orElseThrow());
     }
   }
 
