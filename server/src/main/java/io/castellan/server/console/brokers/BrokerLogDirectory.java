@@ -28,10 +28,10 @@ public record BrokerLogDirectory(
         directory.usableBytes() < 0 ? null : directory.usableBytes());
   }
 
-  /** Returns how full the directory's volume is, or null if that is unknown. */
+  /** Returns how full the directory's volume is, rounded down, or null if that is unknown. */
   public @Nullable Integer usedPercent() {
     return totalBytes == null || freeBytes == null || totalBytes == 0
         ? null
-        : (int) Math.round(100.0 * (totalBytes - freeBytes) / totalBytes);
+        : (int) (100.0 * (totalBytes - freeBytes) / totalBytes);
   }
 }
