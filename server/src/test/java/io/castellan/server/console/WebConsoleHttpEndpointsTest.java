@@ -103,4 +103,21 @@ class WebConsoleHttpEndpointsTest {
       assertTrue(page.contains(broker), page);
     }
   }
+
+  @Test
+  void zooKeeperSectionExplainsWhyItNeedsAReachableBroker() throws Exception {
+    try (WebConsoleHttpServer server =
+        WebConsoleHttpServer.start(
+            WebConsoleCommandLineOptions.parse(
+                List.of(
+                    "--bootstrap-server=127.0.0.1:" + FreePorts.free(),
+                    "--zookeeper=127.0.0.1:" + FreePorts.free(),
+                    "--listener=127.0.0.1:0")),
+            LocalServerStatusProvider.NONE)) {
+      new WebConsoleTestClient(server.address().getPort())
+          .get("/zookeeper")
+          .expect(503)
+          .expectText("castellan console --zookeeper");
+    }
+  }
 }

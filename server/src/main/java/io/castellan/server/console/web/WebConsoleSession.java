@@ -156,7 +156,19 @@ public final class WebConsoleSession {
    */
   public ZooKeeperClient zooKeeper(WebConsoleClusterConnectionSettings cluster) {
     ZooKeeperSession session = zooKeeperSession(cluster);
-    if (!mayUseZooKeeper(cluster)) {
+    boolean allowed;
+    try {
+      allowed = mayUseZooKeeper(cluster);
+    } catch (WebConsoleException e) {
+      if (e.status() != 503) {
+        throw e;
+      }
+      throw WebConsoleException.unavailable(
+          e.getMessage()
+              + " Kafka must confirm your permission to see ZooKeeper. While Kafka is down, use"
+              + " castellan console --zookeeper HOST:PORT.");
+    }
+    if (!allowed) {
       throw WebConsoleException.forbidden(
           "Access to ZooKeeper needs Alter permission on the Kafka cluster, because znodes hold"
               + " Kafka's ACLs and credentials.");
