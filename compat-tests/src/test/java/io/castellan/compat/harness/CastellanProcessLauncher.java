@@ -122,6 +122,24 @@ public final class CastellanProcessLauncher {
   }
 
   /**
+   * Starts both servers as {@link #combined} does, through a command such as {@code unshare}.
+   *
+   * @param wrapper a command that ends by executing its further arguments
+   */
+  public static ServerProcess combinedUnder(
+      List<String> wrapper, Path directory, int kafkaPort, List<String> lines) {
+    List<String> arguments = new ArrayList<>(List.of("run"));
+    arguments.addAll(writeConfigs(directory, PortAllocator.free(), kafkaPort, lines));
+    List<String> command = new ArrayList<>(wrapper);
+    command.addAll(
+        JavaCommandBuilder.command(
+            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, classPath(), MAIN_CLASS, arguments));
+    ReadinessProbe ready = ReadinessProbe.kafka(kafkaPort);
+    return ServerProcess.start("castellan", command, directory, Map.of(), ready, START_TIMEOUT)
+        .withLogErrorCheck(ServerLogErrorScanner.of());
+  }
+
+  /**
    * Writes zoo.cfg and server.properties, and returns the command-line options that pass both files
    * to Castellan.
    */
