@@ -20,6 +20,7 @@ import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
@@ -86,8 +87,14 @@ class FollowerPartitionTest {
   @Test
   void followerReportsReplicationFailureUntilLeaderSendsValidRecords() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
-    try (ReplicaManagerFixture broker =
-        new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {
+    MetricRegistry metrics = new MetricRegistry();
+    String failedPartitions = "FailedPartitionsCount";
+    try (NettyTransport transport = NettyTransport.open("test-io", 1);
+        ReplicaManagerFixture broker =
+            new ReplicaManagerFixture(
+                List.of(root), Map.of(), contextWith(followers), Runnable::run);
+        ReplicaFetcherManager fetchers = fetchers(transport, leader -> {})) {
+      fetchers.declareMetrics(metrics, broker.replicaManager.registry());
       assertEquals(ErrorCode.NONE, follow(broker));
       ReplicaFetcherPartitionHandle follower = followers.take();
       runStep(follower::resume);
@@ -98,9 +105,11 @@ class FollowerPartitionTest {
       ByteBuf corrupt = records.copy().setByte(records.writerIndex() - 2, 2);
       runStep(callback -> follower.onFetched(corrupt, 1, 0, callback));
       assertTrue(broker.find(ORDERS).hasReplicationFailed());
+      assertEquals(1, GaugeReader.read(metrics, failedPartitions));
 
       runStep(callback -> follower.onFetched(records, 1, 0, callback));
       assertFalse(broker.find(ORDERS).hasReplicationFailed());
+      assertEquals(0, GaugeReader.read(metrics, failedPartitions));
     }
   }
 
@@ -148,25 +157,7 @@ class FollowerPartitionTest {
     try (NettyTransport transport = NettyTransport.open("test-io", 1);
         ReplicaManagerFixture broker =
             new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers));
-        ReplicaFetcherManager fetchers =
-            new ReplicaFetcherManager(
-                new ReplicaFetcherConfig(
-                    SELF,
-                    1,
-                    500,
-                    1,
-                    1 << 20,
-                    1 << 20,
-                    1,
-                    ReplicaFetcherApiVersions.of(InterBrokerVersion.of("3.9")),
-                    new BrokerClientConfig("test", 2_000, 60_000, 1 << 20),
-                    ReplicationThrottle.NONE),
-                transport.eventLoops(),
-                (leader, loop) -> {
-                  connectAttempts.add(leader);
-                  return null;
-                },
-                () -> -1L)) {
+        ReplicaFetcherManager fetchers = fetchers(transport, connectAttempts::add)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
       ReplicaFetcherPartitionHandle stale = followers.take();
@@ -298,6 +289,29 @@ class FollowerPartitionTest {
       assertEquals("0\n1\norders 0 0\n", recoveryPoints());
       replicate(follower, 5, 10, 2);
     }
+  }
+
+  /** Returns fetchers that report each attempt to connect to a leader, and never connect. */
+  private static ReplicaFetcherManager fetchers(
+      NettyTransport transport, Consumer<Integer> onConnectAttempt) {
+    return new ReplicaFetcherManager(
+        new ReplicaFetcherConfig(
+            SELF,
+            1,
+            500,
+            1,
+            1 << 20,
+            1 << 20,
+            1,
+            ReplicaFetcherApiVersions.of(InterBrokerVersion.of("3.9")),
+            new BrokerClientConfig("test", 2_000, 60_000, 1 << 20),
+            ReplicationThrottle.NONE),
+        transport.eventLoops(),
+        (leader, loop) -> {
+          onConnectAttempt.accept(leader);
+          return null;
+        },
+        () -> -1L);
   }
 
   private String recoveryPoints() throws IOException {

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.partition;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.common.TopicPartition;
@@ -9,6 +10,7 @@ import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.SimulatedFileOperation;
 import io.castellan.server.simulation.files.SimulatedFileOperation.Kind;
@@ -72,6 +74,46 @@ class LogCleanerShutdownTest {
         disk.heal();
         storageLaneResumes.complete(null);
       }
+    }
+  }
+
+  @Test
+  void cleanerThreadThatStopsAfterErrorIsCountedAsDead(@TempDir Path root) throws Exception {
+    String deadThreads = "DeadThreadCount";
+    MetricRegistry metrics = new MetricRegistry();
+    Lane maintenance = new Lane("maintenance", 100, Clock.SYSTEM, this::fail);
+    CompletableFuture<LaneGroup> cleanerLanes = new CompletableFuture<>();
+    try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of());
+        LogCleaner cleaner =
+            new LogCleaner(
+                broker.logManager,
+                broker.replicaManager.registry(),
+                maintenance,
+                threads -> {
+                  cleanerLanes.complete(
+                      new LaneGroup("cleaner", threads, 100, Clock.SYSTEM, (lane, error) -> {}));
+                  return cleanerLanes.join();
+                },
+                directory -> {});
+        maintenance) {
+      cleaner.declareMetrics(metrics);
+      maintenance.start();
+      cleaner.update(
+          new LogCleaner.Config(
+              1, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 20), Double.MAX_VALUE));
+      CompletableFuture.runAsync(() -> {}, maintenance).get();
+      assertEquals(0, GaugeReader.read(metrics, deadThreads));
+
+      cleanerLanes
+          .join()
+          .all()
+          .get(0)
+          .execute(
+              () -> {
+                throw new IllegalStateException("simulated bug in the cleaner");
+              });
+
+      ReplicaManagerFixture.await(() -> GaugeReader.read(metrics, deadThreads) == 1);
     }
   }
 
