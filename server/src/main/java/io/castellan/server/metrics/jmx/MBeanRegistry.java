@@ -18,17 +18,25 @@ import org.slf4j.LoggerFactory;
 public final class MBeanRegistry {
   private static final Logger log = LoggerFactory.getLogger(MBeanRegistry.class);
 
+  /**
+   * Whether Prometheus's jmx_exporter agent is loaded. It creates the MBean server only during its
+   * first scrape, which would therefore find none of our MBeans.
+   */
+  private static final boolean HAS_JMX_EXPORTER_AGENT =
+      ClassLoader.getSystemClassLoader().getDefinedPackage("io.prometheus.jmx") != null;
+
   private final Set<ObjectName> registered = new LinkedHashSet<>();
   private boolean loggedNameConflict;
 
   /**
-   * Returns whether the JVM has an MBean server. The {@code com.sun.management.jmxremote} agent, an
-   * attached client or a Java agent may have created it. The check is very cheap. It always returns
-   * false in embedded mode ({@link EmbeddedModeFlag}), where the MBean names of several servers
-   * would collide.
+   * Returns whether the JVM has an MBean server, or jmx_exporter will need one. The {@code
+   * com.sun.management.jmxremote} agent, an attached client or a Java agent may have created it.
+   * The check is very cheap. It always returns false in embedded mode ({@link EmbeddedModeFlag}),
+   * where the MBean names of several servers would collide.
    */
   public static boolean isJmxActive() {
-    return !EmbeddedModeFlag.isEnabled() && !MBeanServerFactory.findMBeanServer(null).isEmpty();
+    return !EmbeddedModeFlag.isEnabled()
+        && (HAS_JMX_EXPORTER_AGENT || !MBeanServerFactory.findMBeanServer(null).isEmpty());
   }
 
   /** Returns whether this registry has registered an MBean with this name. */

@@ -3,7 +3,7 @@
  * server, and the export of a metric registry in the form of Apache Kafka's MBeans.
  *
  * <p>Creating the MBean server costs startup time and memory, and most servers are never queried.
- * It is therefore never created here; {@link
+ * It is therefore created here only for the jmx_exporter agent; otherwise {@link
  * io.castellan.server.metrics.jmx.MBeanRegistry#isJmxActive} reports whether something else has
  * created it.
  */
