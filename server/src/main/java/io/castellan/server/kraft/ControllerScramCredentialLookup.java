@@ -38,8 +38,7 @@ final class ControllerScramCredentialLookup {
     if (current.find(ClusterIdZnode.PATH) == null) {
       return initial.getOrDefault(user, Map.of());
     }
-    String path =
-        EntityConfigZnode.USERS + "/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user);
+    String path = EntityConfigZnode.USERS + "/" + ConfigEntityNameSanitizer.sanitize(user);
     Znode znode = current.find(path);
     return znode == null ? Map.of() : EntityConfigZnode.decode(path, znode.data());
   }

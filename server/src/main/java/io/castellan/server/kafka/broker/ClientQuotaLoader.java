@@ -74,8 +74,7 @@ final class ClientQuotaLoader {
         .userConfigs()
         .forEach(
             (user, config) ->
-                configs.put(
-                    "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user), config));
+                configs.put("users/" + ConfigEntityNameSanitizer.sanitize(user), config));
     return QuotaConfigPaths.parseQuotas(configs);
   }
 }

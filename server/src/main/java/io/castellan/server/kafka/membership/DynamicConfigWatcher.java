@@ -205,7 +205,7 @@ final class DynamicConfigWatcher {
               name,
               config.keySet());
           ClusterMetadataDelta delta = new ClusterMetadataDelta();
-          delta.putUserConfig(ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config);
+          delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config);
           publish.accept(delta);
         });
   }
@@ -261,8 +261,7 @@ final class DynamicConfigWatcher {
               EntityConfigZnode.USERS,
               names,
               (name, config) ->
-                  delta.putUserConfig(
-                      ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config),
+                  delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
               done);
         });
   }
@@ -274,14 +273,13 @@ final class DynamicConfigWatcher {
    */
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());
-    znodeNames.forEach(
-        name -> deleted.remove(ConfigEntityNameSanitizer.desanitizeQuotaEntity(name)));
+    znodeNames.forEach(name -> deleted.remove(ConfigEntityNameSanitizer.desanitize(name)));
     ClusterMetadataDelta delta = new ClusterMetadataDelta();
     for (String user : deleted) {
       log.info(
           "Removing the quotas and SCRAM credentials of a user whose znode no longer exists"
               + " user={}",
-          ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
+          ConfigEntityNameSanitizer.sanitize(user));
       delta.putUserConfig(user, Map.of());
     }
     publish.accept(delta);

@@ -153,8 +153,7 @@ public final class EntityConfigUpdater {
         ? current
             .userConfigs()
             .getOrDefault(
-                ConfigEntityNameSanitizer.desanitizeQuotaEntity(path.substring(USERS.length())),
-                Map.of())
+                ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length())), Map.of())
         : current.entityConfigs().getOrDefault(path, Map.of());
   }
 }

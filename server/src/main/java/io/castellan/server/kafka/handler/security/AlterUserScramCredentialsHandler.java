@@ -147,7 +147,7 @@ public final class AlterUserScramCredentialsHandler
   private void alter(
       String user, Map<String, @Nullable String> changes, Consumer<KafkaAdminApiError> done) {
     new EntityConfigUpdater(
-            metadataCache, zkStores, "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user))
+            metadataCache, zkStores, "users/" + ConfigEntityNameSanitizer.sanitize(user))
         .apply(settings -> applyChanges(settings, changes), false, done);
   }
 

@@ -320,8 +320,7 @@ public final class KafkaClusterZnodeReader {
                 EntityConfigZnode.USERS,
                 namesOf(result),
                 (name, config) ->
-                    found.putUserConfig(
-                        ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config),
+                    found.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
                 () -> done.accept(found)));
   }
 
