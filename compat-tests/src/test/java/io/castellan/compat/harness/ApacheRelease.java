@@ -122,12 +122,12 @@ public enum ApacheRelease {
 
   /**
    * Returns the Kafka releases whose tools are run against both Castellan and Apache Kafka, oldest
-   * first: five with {@code mvn -Pfull-matrix}, otherwise three.
+   * first: five with {@code mvn -Pfull-matrix}, otherwise two.
    */
   public static List<ApacheRelease> kafka() {
     return CompatibilityMatrix.isFull()
         ? List.of(KAFKA_2_7_0, KAFKA_2_7_2, KAFKA_3_4_1, KAFKA_3_9_2, KAFKA_4_4_0)
-        : List.of(KAFKA_2_7_2, KAFKA_3_4_1, KAFKA_4_4_0);
+        : List.of(KAFKA_2_7_2, KAFKA_4_4_0);
   }
 
   /** Returns the version, such as {@code 3.4.1}. */
