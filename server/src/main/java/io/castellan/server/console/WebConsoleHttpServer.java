@@ -106,6 +106,9 @@ public final class WebConsoleHttpServer implements AutoCloseable {
       server.close();
       throw e;
     }
+    if (config.isUiEnabled() && tls == null) {
+      server.application.enableWarmUp(new WebConsoleWarmUp(server.address()));
+    }
     server.warnIfExposed();
     return server;
   }
