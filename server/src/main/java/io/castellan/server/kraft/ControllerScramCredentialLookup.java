@@ -38,7 +38,8 @@ final class ControllerScramCredentialLookup {
     if (current.find(ClusterIdZnode.PATH) == null) {
       return initial.getOrDefault(user, Map.of());
     }
-    String path = EntityConfigZnode.USERS + "/" + ConfigEntityNameSanitizer.sanitize(user);
+    String path =
+        EntityConfigZnode.USERS + "/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user);
     Znode znode = current.find(path);
     return znode == null ? Map.of() : EntityConfigZnode.decode(path, znode.data());
   }

@@ -123,7 +123,9 @@ final class KraftClusterInitializer implements AutoCloseable {
             (user, credentials) ->
                 znodes.add(
                     znode(
-                        EntityConfigZnode.USERS + "/" + ConfigEntityNameSanitizer.sanitize(user),
+                        EntityConfigZnode.USERS
+                            + "/"
+                            + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user),
                         EntityConfigZnode.encode(credentials))));
     ZkOperationResult<Multi.Response> result = call(done -> zk.multi(znodes, done));
     if (!result.isOk() && result.error() != KeeperError.NODE_EXISTS) {

@@ -45,18 +45,20 @@ public final class QuotaConfigPaths {
       int slash = path.indexOf(USER_CLIENTS_SEGMENT, USERS.length());
       return slash < 0
           ? QuotaEntity.of(
-              ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length())), null)
+              ConfigEntityNameSanitizer.desanitizeQuotaEntity(path.substring(USERS.length())), null)
           : QuotaEntity.of(
-              ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length(), slash)),
-              ConfigEntityNameSanitizer.desanitize(
+              ConfigEntityNameSanitizer.desanitizeQuotaEntity(
+                  path.substring(USERS.length(), slash)),
+              ConfigEntityNameSanitizer.desanitizeQuotaEntity(
                   path.substring(slash + USER_CLIENTS_SEGMENT.length())));
     }
     if (path.startsWith(CLIENTS)) {
       return QuotaEntity.of(
-          null, ConfigEntityNameSanitizer.desanitize(path.substring(CLIENTS.length())));
+          null, ConfigEntityNameSanitizer.desanitizeQuotaEntity(path.substring(CLIENTS.length())));
     }
     return path.startsWith(IPS)
-        ? QuotaEntity.ofAddress(ConfigEntityNameSanitizer.desanitize(path.substring(IPS.length())))
+        ? QuotaEntity.ofAddress(
+            ConfigEntityNameSanitizer.desanitizeQuotaEntity(path.substring(IPS.length())))
         : null;
   }
 
@@ -64,16 +66,19 @@ public final class QuotaConfigPaths {
   public static String pathOf(QuotaEntity entity) {
     String address = entity.address();
     if (address != null) {
-      return IPS + ConfigEntityNameSanitizer.sanitize(address);
+      return IPS + ConfigEntityNameSanitizer.sanitizeQuotaEntity(address);
     }
     String user = entity.user();
     String client = entity.client();
     if (user == null) {
       return CLIENTS
-          + ConfigEntityNameSanitizer.sanitize(client == null ? QuotaEntity.DEFAULT : client);
+          + ConfigEntityNameSanitizer.sanitizeQuotaEntity(
+              client == null ? QuotaEntity.DEFAULT : client);
     }
     return USERS
-        + ConfigEntityNameSanitizer.sanitize(user)
-        + (client == null ? "" : USER_CLIENTS_SEGMENT + ConfigEntityNameSanitizer.sanitize(client));
+        + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user)
+        + (client == null
+            ? ""
+            : USER_CLIENTS_SEGMENT + ConfigEntityNameSanitizer.sanitizeQuotaEntity(client));
   }
 }

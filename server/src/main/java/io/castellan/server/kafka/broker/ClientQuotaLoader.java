@@ -74,7 +74,8 @@ final class ClientQuotaLoader {
         .userConfigs()
         .forEach(
             (user, config) ->
-                configs.put("users/" + ConfigEntityNameSanitizer.sanitize(user), config));
+                configs.put(
+                    "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user), config));
     return QuotaConfigPaths.parseQuotas(configs);
   }
 }

@@ -49,7 +49,7 @@ final class InitialScramCredentials {
    */
   private static boolean tryStore(String user, String password, ZkEntityConfigAdmin admin)
       throws Exception {
-    String path = "users/" + ConfigEntityNameSanitizer.sanitize(user);
+    String path = "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user);
     CompletableFuture<VersionedConfig> read = new CompletableFuture<>();
     admin.read(path, (error, config) -> complete(read, config, user, error));
     VersionedConfig current = await(read);

@@ -205,7 +205,7 @@ final class DynamicConfigWatcher {
               name,
               config.keySet());
           ClusterMetadataDelta delta = new ClusterMetadataDelta();
-          delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config);
+          delta.putUserConfig(ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config);
           publish.accept(delta);
         });
   }
@@ -261,7 +261,8 @@ final class DynamicConfigWatcher {
               EntityConfigZnode.USERS,
               names,
               (name, config) ->
-                  delta.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
+                  delta.putUserConfig(
+                      ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config),
               done);
         });
   }
@@ -273,13 +274,14 @@ final class DynamicConfigWatcher {
    */
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());
-    znodeNames.forEach(name -> deleted.remove(ConfigEntityNameSanitizer.desanitize(name)));
+    znodeNames.forEach(
+        name -> deleted.remove(ConfigEntityNameSanitizer.desanitizeQuotaEntity(name)));
     ClusterMetadataDelta delta = new ClusterMetadataDelta();
     for (String user : deleted) {
       log.info(
           "Removing the quotas and SCRAM credentials of a user whose znode no longer exists"
               + " user={}",
-          ConfigEntityNameSanitizer.sanitize(user));
+          ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
       delta.putUserConfig(user, Map.of());
     }
     publish.accept(delta);

@@ -13,9 +13,10 @@ public record QuotaEntity(
     @Nullable String user, @Nullable String client, @Nullable String address) {
   /**
    * The name of the default entity, whose quota applies to every user, client ID or address without
-   * a quota of its own.
+   * a quota of its own. It starts with an unpaired surrogate, which UTF-8 cannot encode, so that no
+   * name from a client equals it.
    */
-  public static final String DEFAULT = "<default>";
+  public static final String DEFAULT = Character.MIN_HIGH_SURROGATE + "<default>";
 
   /** Returns the entity for a user, a client ID, or both. */
   public static QuotaEntity of(@Nullable String user, @Nullable String client) {

@@ -94,6 +94,26 @@ class ClientQuotaThrottlingTest {
   }
 
   @Test
+  void quotaForLiteralNameDefaultIsNotTheDefaultQuota() throws Exception {
+    String key = "producer_byte_rate";
+    ClientQuotaEntity literalUser = new ClientQuotaEntity(Map.of("user", "<default>"));
+    ClientQuotaEntity literalClient = new ClientQuotaEntity(Map.of("client-id", "<default>"));
+    setQuota(literalUser, key, 36_000.0);
+    setQuota(literalClient, key, 37_000.0);
+    assertEquals(0, produce());
+
+    setQuota(DEFAULT_USER, key, 38_000.0);
+    broker.restart();
+
+    assertEquals(
+        Map.of(
+            literalUser, Map.of(key, 36_000.0),
+            literalClient, Map.of(key, 37_000.0),
+            DEFAULT_USER, Map.of(key, 38_000.0)),
+        admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
+  }
+
+  @Test
   void throttlesConsumerWithoutLosingRecords() throws Exception {
     produce();
     setQuota("consumer_byte_rate", 36_000.0);

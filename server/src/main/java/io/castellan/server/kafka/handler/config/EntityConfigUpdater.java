@@ -153,7 +153,8 @@ public final class EntityConfigUpdater {
         ? current
             .userConfigs()
             .getOrDefault(
-                ConfigEntityNameSanitizer.desanitize(path.substring(USERS.length())), Map.of())
+                ConfigEntityNameSanitizer.desanitizeQuotaEntity(path.substring(USERS.length())),
+                Map.of())
         : current.entityConfigs().getOrDefault(path, Map.of());
   }
 }

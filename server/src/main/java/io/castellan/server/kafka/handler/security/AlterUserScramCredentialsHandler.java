@@ -16,7 +16,9 @@ import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.runtime.LegacyScramCredentials;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -146,19 +148,50 @@ public final class AlterUserScramCredentialsHandler
    */
   private void alter(
       String user, Map<String, @Nullable String> changes, Consumer<KafkaAdminApiError> done) {
-    new EntityConfigUpdater(
-            metadataCache, zkStores, "users/" + ConfigEntityNameSanitizer.sanitize(user))
-        .apply(settings -> applyChanges(settings, changes), false, done);
+    if (user.equals(LegacyScramCredentials.USER)) {
+      alterLegacyUser(changes, done);
+    } else {
+      updater(user).apply(settings -> applyChanges(settings, changes, Set.of()), false, done);
+    }
+  }
+
+  /** Stores the changes, then removes the {@link LegacyScramCredentials} that they supersede. */
+  private void alterLegacyUser(
+      Map<String, @Nullable String> changes, Consumer<KafkaAdminApiError> done) {
+    Set<String> legacyKeys =
+        metadataCache.image().userConfigs().getOrDefault(QuotaEntity.DEFAULT, Map.of()).keySet();
+    EntityConfigUpdater.Change removeSuperseded =
+        settings -> {
+          settings.keySet().removeAll(changes.keySet());
+          return settings;
+        };
+    updater(LegacyScramCredentials.USER)
+        .apply(
+            settings -> applyChanges(settings, changes, legacyKeys),
+            false,
+            error -> {
+              if (error.code() == ErrorCode.NONE) {
+                updater(QuotaEntity.DEFAULT).apply(removeSuperseded, false, done);
+              } else {
+                done.accept(error);
+              }
+            });
+  }
+
+  private EntityConfigUpdater updater(String user) {
+    return new EntityConfigUpdater(
+        metadataCache, zkStores, "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
   }
 
   private static Map<String, String> applyChanges(
-      Map<String, String> settings, Map<String, @Nullable String> changes)
+      Map<String, String> settings, Map<String, @Nullable String> changes, Set<String> legacyKeys)
       throws InvalidAdminRequestException {
     for (Map.Entry<String, @Nullable String> change : changes.entrySet()) {
       String value = change.getValue();
       if (value != null) {
         settings.put(change.getKey(), value);
-      } else if (settings.remove(change.getKey()) == null) {
+      } else if (settings.remove(change.getKey()) == null
+          && !legacyKeys.contains(change.getKey())) {
         throw new InvalidAdminRequestException(
             ErrorCode.RESOURCE_NOT_FOUND,
             "Attempt to delete a user credential that does not exist");

@@ -11,11 +11,14 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.runtime.LegacyScramCredentials;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Supplier;
 
@@ -47,8 +50,12 @@ public final class DescribeUserScramCredentialsHandler
     List<Result> results = new ArrayList<>();
     List<UserName> requested = request.users();
     if (requested == null || requested.isEmpty()) {
-      for (String user : new TreeSet<>(users.keySet())) {
-        List<CredentialInfo> found = credentials(users.getOrDefault(user, Map.of()));
+      Set<String> names = new TreeSet<>(users.keySet());
+      if (names.remove(QuotaEntity.DEFAULT)) {
+        names.add(LegacyScramCredentials.USER);
+      }
+      for (String user : names) {
+        List<CredentialInfo> found = credentials(user, users);
         if (!found.isEmpty()) {
           results.add(new Result(user, ErrorCode.NONE.code(), null, found));
         }
@@ -64,7 +71,7 @@ public final class DescribeUserScramCredentialsHandler
                     ErrorCode.DUPLICATE_RESOURCE,
                     "Cannot describe SCRAM credentials for the same user twice in a single request:"
                         + " ")
-                : result(user, credentials(users.getOrDefault(user, Map.of()))));
+                : result(user, credentials(user, users)));
       }
     }
     responder.send(
@@ -84,7 +91,10 @@ public final class DescribeUserScramCredentialsHandler
     return new Result(user, error.code(), text + user, List.of());
   }
 
-  private static List<CredentialInfo> credentials(Map<String, String> config) {
+  private static List<CredentialInfo> credentials(
+      String user, Map<String, Map<String, String>> users) {
+    Map<String, String> config =
+        LegacyScramCredentials.effectiveConfig(user, name -> users.getOrDefault(name, Map.of()));
     List<CredentialInfo> found = new ArrayList<>();
     for (ScramHash hash : ScramHash.values()) {
       String text = config.get(hash.mechanism());

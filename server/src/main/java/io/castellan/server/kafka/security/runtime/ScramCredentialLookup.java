@@ -34,7 +34,7 @@ public final class ScramCredentialLookup {
   /** Returns a function that finds a user's credential for one mechanism. */
   Function<String, @Nullable ScramCredential> forMechanism(ScramHash hash) {
     return user -> {
-      String text = userConfigs.apply(user).get(hash.mechanism());
+      String text = LegacyScramCredentials.effectiveConfig(user, userConfigs).get(hash.mechanism());
       try {
         return text == null ? null : ScramCredential.parse(text);
       } catch (IllegalArgumentException e) {

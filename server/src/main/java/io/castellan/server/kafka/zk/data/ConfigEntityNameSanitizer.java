@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.kafka.quota.QuotaEntity;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -11,16 +12,32 @@ import java.nio.charset.StandardCharsets;
 public final class ConfigEntityNameSanitizer {
   private ConfigEntityNameSanitizer() {}
 
-  /** URL-encodes a user name or client ID. {@code <default>} is left unchanged. */
-  public static String sanitize(String name) {
-    return name.equals(EntityConfigZnode.DEFAULT_ENTITY)
-        ? name
-        : URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
+  /**
+   * Returns the znode name of a user, client ID or address. As in Apache Kafka, only {@link
+   * QuotaEntity#DEFAULT} is stored as {@code <default>}. A user with that literal name is encoded
+   * like any other.
+   */
+  public static String sanitizeQuotaEntity(String name) {
+    return name.equals(QuotaEntity.DEFAULT) ? EntityConfigZnode.DEFAULT_ENTITY : urlEncode(name);
   }
 
-  /**
-   * URL-decodes a user name or client ID. A name that is not validly encoded is returned unchanged.
-   */
+  /** Reverses {@link #sanitizeQuotaEntity}. */
+  public static String desanitizeQuotaEntity(String znodeName) {
+    return znodeName.equals(EntityConfigZnode.DEFAULT_ENTITY)
+        ? QuotaEntity.DEFAULT
+        : desanitize(znodeName);
+  }
+
+  /** URL-encodes a name such as a group ID. {@code <default>} is left unchanged. */
+  public static String sanitize(String name) {
+    return name.equals(EntityConfigZnode.DEFAULT_ENTITY) ? name : urlEncode(name);
+  }
+
+  private static String urlEncode(String name) {
+    return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20").replace("*", "%2A");
+  }
+
+  /** URL-decodes a name. One that is not validly encoded is returned unchanged. */
   public static String desanitize(String sanitized) {
     try {
       return URLDecoder.decode(sanitized, StandardCharsets.UTF_8);

@@ -320,7 +320,8 @@ public final class KafkaClusterZnodeReader {
                 EntityConfigZnode.USERS,
                 namesOf(result),
                 (name, config) ->
-                    found.putUserConfig(ConfigEntityNameSanitizer.desanitize(name), config),
+                    found.putUserConfig(
+                        ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config),
                 () -> done.accept(found)));
   }
 
