@@ -5,6 +5,7 @@ import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 
 /**
  * Reads and writes the text format of Apache Kafka's checkpoint files.
@@ -18,6 +19,7 @@ import java.util.List;
  */
 public final class CheckpointFileFormat {
   private static final String VERSION = "0";
+  private static final Pattern FIELD_SEPARATOR = Pattern.compile("\\s+");
 
   private CheckpointFileFormat() {}
 
@@ -55,7 +57,7 @@ public final class CheckpointFileFormat {
       if (lines[i].isBlank()) {
         continue;
       }
-      String[] parts = lines[i].trim().split("\\s+");
+      String[] parts = FIELD_SEPARATOR.split(lines[i].trim());
       if (parts.length != fields) {
         throw StorageException.corrupt(
             path,

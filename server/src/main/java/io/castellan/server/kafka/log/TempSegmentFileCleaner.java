@@ -7,11 +7,14 @@ import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Objects;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -154,10 +157,19 @@ final class TempSegmentFileCleaner {
   }
 
   private static List<Path> list(Path directory) {
-    try (Stream<Path> files = Files.list(directory)) {
-      return files.filter(Files::isRegularFile).sorted().toList();
+    List<Path> files = new ArrayList<>();
+    try (DirectoryStream<Path> entries = Files.newDirectoryStream(directory)) {
+      for (Path entry : entries) {
+        if (Files.isRegularFile(entry)) {
+          files.add(entry);
+        }
+      }
     } catch (IOException e) {
       throw StorageException.failed("list", directory, e);
+    } catch (DirectoryIteratorException e) {
+      throw StorageException.failed("list", directory, Objects.requireNonNull(e.getCause()));
     }
+    Collections.sort(files);
+    return files;
   }
 }

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -241,7 +242,7 @@ public final class LogDirectory implements AutoCloseable {
   /** Returns the partitions that have a log in this directory. */
   public List<TopicPartition> partitions() {
     List<TopicPartition> found = new ArrayList<>();
-    for (Path directory : directories()) {
+    for (Path directory : directories(name -> true)) {
       PartitionDirectoryName name =
           PartitionDirectoryName.parse(directory.getFileName().toString());
       TopicPartition partition = name.topicPartition();
@@ -270,7 +271,7 @@ public final class LogDirectory implements AutoCloseable {
    */
   public Map<TopicPartition, Path> futureLogDirectories() {
     Map<TopicPartition, Path> found = new HashMap<>();
-    for (Path directory : directories()) {
+    for (Path directory : directories(PartitionDirectoryName::mayHaveSuffix)) {
       PartitionDirectoryName name =
           PartitionDirectoryName.parse(directory.getFileName().toString());
       TopicPartition partition = name.topicPartition();
@@ -288,7 +289,7 @@ public final class LogDirectory implements AutoCloseable {
   public void resumeDeletions(FileDeletionQueue deletions, long dueMs) {
     List<String> deleting = new ArrayList<>();
     List<String> stray = new ArrayList<>();
-    for (Path directory : directories()) {
+    for (Path directory : directories(PartitionDirectoryName::mayHaveSuffix)) {
       String name = directory.getFileName().toString();
       PartitionDirectoryName.State state = PartitionDirectoryName.parse(name).state();
       if (state == PartitionDirectoryName.State.DELETING) {
@@ -555,9 +556,14 @@ public final class LogDirectory implements AutoCloseable {
     lock.close();
   }
 
-  private List<Path> directories() {
+  /** Lists the subdirectories whose names pass the filter, without a stat call for the others. */
+  private List<Path> directories(Predicate<String> nameFilter) {
     try (Stream<Path> entries = Files.list(path)) {
-      return entries.filter(Files::isDirectory).sorted().toList();
+      return entries
+          .filter(entry -> nameFilter.test(entry.getFileName().toString()))
+          .filter(Files::isDirectory)
+          .sorted()
+          .toList();
     } catch (IOException e) {
       throw StorageException.failed("list", path, e);
     }

@@ -37,7 +37,7 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
 
   static PartitionDirectoryName parse(String name) {
     Matcher suffixed = SUFFIXED.matcher(name);
-    if (suffixed.matches()) {
+    if (mayHaveSuffix(name) && suffixed.matches()) {
       return switch (suffixed.group(4)) {
         case "delete" -> new PartitionDirectoryName(State.DELETING, null);
         case "future" -> new PartitionDirectoryName(State.FUTURE, partition(suffixed));
@@ -50,6 +50,11 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
     return partition == null
         ? new PartitionDirectoryName(State.FOREIGN, null)
         : new PartitionDirectoryName(State.LIVE, partition);
+  }
+
+  /** A cheap test that rules out the names of live partitions, which are nearly all names. */
+  static boolean mayHaveSuffix(String name) {
+    return name.endsWith("-delete") || name.endsWith("-future") || name.endsWith("-stray");
   }
 
   private static @Nullable TopicPartition partition(Matcher matcher) {

@@ -162,10 +162,11 @@ public final class ProducerStateSnapshotFile {
   /** Returns a directory's snapshot files by offset. */
   public static NavigableMap<Long, Path> list(Path directory) {
     NavigableMap<Long, Path> snapshots = new TreeMap<>();
-    try (DirectoryStream<Path> files =
-        Files.newDirectoryStream(directory, "*" + SegmentFiles.SNAPSHOT)) {
+    // A glob would compile a regular expression for each partition.
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       for (Path file : files) {
-        Long offset = SegmentFiles.offsetOf(file.getFileName().toString());
+        String name = file.getFileName().toString();
+        Long offset = name.endsWith(SegmentFiles.SNAPSHOT) ? SegmentFiles.offsetOf(name) : null;
         if (offset != null) {
           snapshots.put(offset, file);
         }
