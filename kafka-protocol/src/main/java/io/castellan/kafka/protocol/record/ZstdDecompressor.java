@@ -16,6 +16,10 @@ import java.nio.ByteOrder;
  * <p>It also does not handle a frame whose content may exceed the frame's window size. A reused
  * context keeps its largest window buffer, so it would accept back-references that a consumer's new
  * context rejects as too distant.
+ *
+ * <p>A consumer's stream does switch to single-pass mode for a small frame that declares its
+ * content size. This class therefore makes the two checks that only that mode has: a compressed
+ * block must not be empty, and the content size must match even if the last block is empty.
  */
 final class ZstdDecompressor implements BufferDecompressor {
   private static final int MAGIC = 0xFD2FB528;
@@ -95,7 +99,7 @@ final class ZstdDecompressor implements BufferDecompressor {
 
   /**
    * Returns an upper bound on the decompressed size of the frame's blocks, or {@link #UNSUPPORTED}
-   * if the frame does not end exactly at the end of the input.
+   * if a compressed block is empty or the frame does not end exactly at the end of the input.
    */
   private static long sumBlockSizes(ByteBuffer in, int descriptor, int maxBlockBytes) {
     int end = in.limit() - ((descriptor & CHECKSUM_BIT) != 0 ? Integer.BYTES : 0);
@@ -106,6 +110,9 @@ final class ZstdDecompressor implements BufferDecompressor {
       boolean last = (header & 1) != 0;
       int type = (header >>> 1) & 3;
       int size = header >>> 3;
+      if (type == COMPRESSED_BLOCK && size == 0) {
+        return UNSUPPORTED;
+      }
       sum += type == COMPRESSED_BLOCK ? maxBlockBytes : size;
       index += BLOCK_HEADER_BYTES + (type == RLE_BLOCK ? 1 : size);
       if (last) {
@@ -118,17 +125,21 @@ final class ZstdDecompressor implements BufferDecompressor {
   @Override
   public int decompress(ByteBuffer in, ByteBuffer out) throws IOException {
     int end = in.limit();
+    int descriptor = in.get(DESCRIPTOR_INDEX) & 0xff;
     try {
       context.reset();
       // Pass only the frame header first. Given the whole frame at once, libzstd would use its
       // single-pass mode, which does not enforce the maximum block size.
-      in.limit(headerBytes(in.get(DESCRIPTOR_INDEX) & 0xff));
+      in.limit(headerBytes(descriptor));
       context.decompressDirectByteBufferStream(out, in);
       if (!context.decompressDirectByteBufferStream(out, in.limit(end)) || in.hasRemaining()) {
         throw new IOException("The zstd data is not exactly one complete frame");
       }
     } catch (ZstdException e) {
       throw new IOException(e);
+    }
+    if (contentSizeFieldBytes(descriptor) > 0 && out.position() != contentSize(in, descriptor)) {
+      throw new IOException("The zstd frame's content size does not match its header");
     }
     return out.position();
   }

@@ -40,6 +40,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class BatchDecompressorTest {
   private static final int MAX_RECORD_BYTES = 1 << 20;
   private static final int MAX_BUFFER_BYTES = 4 << 20;
+  private static final int ZSTD_RAW_BLOCK = 0;
+  private static final int ZSTD_COMPRESSED_BLOCK = 2;
   private static final ResourceLeakDetector.Level LEAK_DETECTION = ResourceLeakDetector.getLevel();
   private static final int MUTATIONS = Integer.getInteger("castellan.mutations", 400);
 
@@ -163,6 +165,45 @@ class BatchDecompressorTest {
     byte[] body = ByteBufUtil.getBytes(frame.writeMediumLE(blockBytes << 3 | 3).writeByte(0));
     assertEquals(blockBytes, Zstd.decompress(body, blockBytes).length);
     assertNull(decompress(batch(Compression.ZSTD, 1, body)));
+  }
+
+  @Test
+  void rejectsZstdFrameWithWrongContentSizeAndEmptyLastBlock() {
+    assertNull(readBothWays(zstdBatchWithEmptyLastBlock(0, ZSTD_RAW_BLOCK)).error);
+    assertNotNull(readBothWays(zstdBatchWithEmptyLastBlock(5, ZSTD_RAW_BLOCK)).error);
+  }
+
+  @Test
+  void rejectsZstdFrameWithContentSizeAndEmptyCompressedBlock() {
+    assertNotNull(readBothWays(zstdBatchWithEmptyLastBlock(0, ZSTD_COMPRESSED_BLOCK)).error);
+  }
+
+  /** Builds a single-segment frame of a raw block with one record, and an empty last block. */
+  private RecordBatch zstdBatchWithEmptyLastBlock(int contentSizeError, int lastBlockType) {
+    byte[] records = records(1);
+    ByteBuf frame = Unpooled.buffer().writeIntLE(0xFD2FB528).writeByte(0xa0);
+    frame.writeIntLE(records.length + contentSizeError);
+    frame.writeMediumLE(records.length << 3).writeBytes(records);
+    frame.writeMediumLE(lastBlockType << 1 | 1);
+    return batch(Compression.ZSTD, 1, ByteBufUtil.getBytes(frame));
+  }
+
+  @ParameterizedTest
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
+  void everyChangeOfOneByteGivesSameOutcomeAsStreamingDecompression(Compression codec) {
+    byte[] body =
+        body(
+            new RecordBatchBuilder(Unpooled.buffer())
+                .compression(codec)
+                .append(0, null, new byte[] {1})
+                .finish());
+    for (int index = 0; index < body.length; index++) {
+      for (int value = 0; value < 256; value++) {
+        byte[] mutated = body.clone();
+        mutated[index] = (byte) value;
+        readBothWays(batch(codec, 1, mutated));
+      }
+    }
   }
 
   @Test

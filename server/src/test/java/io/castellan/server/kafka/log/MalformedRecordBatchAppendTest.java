@@ -41,7 +41,7 @@ class MalformedRecordBatchAppendTest {
         "segment.bytes=2000"
       })
   void appendingMalformedBatchNeverThrows(String setting) throws Exception {
-    long seed = System.nanoTime();
+    long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
     String[] keyAndValue = setting.split("=", 2);
     try (PartitionLogFixture test =
