@@ -213,7 +213,7 @@ class ZkMisbehavingClientTest {
           assertEquals(0, client.receive().header().err());
         }
         client.send(21, OpCode.SET_DATA, new SetData.Request("/", new byte[6000], -1)::write);
-        client.awaitClose();
+        assertThrows(IOException.class, client::receive);
       }
       for (int i = 0; i < 3; i++) {
         // SASL requests take a different code path from other requests. Check that their bytes no
@@ -221,7 +221,7 @@ class ZkMisbehavingClientTest {
         try (RawZkClient client = server.rawClient()) {
           client.connect(0, new byte[16], 10_000);
           client.send(1, OpCode.SASL, new Sasl.Request(new byte[2000])::write);
-          client.awaitClose();
+          assertEquals(1, client.receive().header().xid());
         }
       }
       try (RawZkClient client = server.rawClient()) {
