@@ -68,7 +68,8 @@
     <kerby.version>2.1.0</kerby.version>
     <curator.version>5.9.0</curator.version>
     <apache.zookeeper.version>3.9.5</apache.zookeeper.version>
-    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid</surefire.argLine>
+    <!-- The leak detector tracks every buffer, but does not record a stack trace for each read and write, which is slow. -->
+    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</surefire.argLine>
   </properties>
 
   <dependencyManagement>

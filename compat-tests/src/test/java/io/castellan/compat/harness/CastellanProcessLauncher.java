@@ -203,8 +203,9 @@ public final class CastellanProcessLauncher {
       List<String> arguments) {
     List<String> flags = new ArrayList<>(jvmOptions);
     if (jvmOptions.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
-      // Make Netty's leak detector track every buffer.
+      // Make Netty's leak detector track every buffer, without a stack trace for each access.
       flags.add("-Dio.netty.leakDetection.level=paranoid");
+      flags.add("-Dio.netty.leakDetection.acquireAndReleaseOnly=true");
     }
     flags.add("-Dcastellan.tls.provider=" + System.getProperty("castellan.tls.provider", "auto"));
     List<String> command = JavaCommandBuilder.command(flags, classPath, MAIN_CLASS, arguments);

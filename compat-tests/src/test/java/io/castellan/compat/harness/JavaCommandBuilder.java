@@ -11,7 +11,13 @@ public final class JavaCommandBuilder {
    * resource use.
    */
   public static final List<String> LIGHTWEIGHT_OPTIONS =
-      List.of("-Xmx512m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xshare:auto");
+      List.of(
+          "-Xmx512m",
+          "-XX:TieredStopAtLevel=1",
+          "-XX:+UseSerialGC",
+          "-Xshare:auto",
+          "-XX:+UnlockDiagnosticVMOptions",
+          "-XX:-BytecodeVerificationRemote");
 
   private JavaCommandBuilder() {}
 

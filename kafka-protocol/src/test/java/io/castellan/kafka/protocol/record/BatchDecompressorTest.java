@@ -58,9 +58,7 @@ class BatchDecompressorTest {
   private final BatchDecompressor decompressor = new BatchDecompressor(MAX_BUFFER_BYTES);
   private final ByteBuf buffer = Unpooled.directBuffer();
 
-  /**
-   * The leak detector creates a stack trace for each buffer access, which is slow and allocates.
-   */
+  /** The leak detector creates a stack trace for each buffer, which is slow and allocates. */
   @BeforeAll
   static void disableLeakDetection() {
     ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.DISABLED);
