@@ -73,6 +73,14 @@ public final class ApacheCliToolRunner implements AutoCloseable {
         release, File.pathSeparator + TestResourceLocator.classes(), LOAD_JVM, LOAD_TIMEOUT);
   }
 
+  /**
+   * Returns a runner like {@link #forLoad} without the optimizing compiler, for test clients that
+   * may run for minutes but whose speed is not measured.
+   */
+  public static ApacheCliToolRunner forLongRuns(ApacheRelease release) {
+    return forLoad(release).withJvmOptions(List.of("-XX:TieredStopAtLevel=1"));
+  }
+
   /** Returns a copy of this runner with additional JVM options. */
   public ApacheCliToolRunner withJvmOptions(List<String> options) {
     List<String> combined = new ArrayList<>(jvmOptions);

@@ -34,7 +34,7 @@ class BrokerCrashDurabilityTest {
   void keepsEveryAcknowledgedRecord(@TempDir Path directory) {
     List<Set<String>> acknowledged = new ArrayList<>();
     try (ApacheCliToolRunner client =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader()) {
       for (int round = 0; round < ROUNDS; round++) {
         // Use small segments so that some kills happen near a segment roll.
         try (SingleBrokerClusterProcesses servers =
@@ -65,7 +65,7 @@ class BrokerCrashDurabilityTest {
     // and the checkpoint file should usually list the topic by the time it is deleted.
     List<String> brokerConfig = List.of("log.flush.start.offset.checkpoint.interval.ms=1000");
     try (ApacheCliToolRunner client =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader()) {
       for (int round = 0; round < ROUNDS; round++) {
         // The client repeats five steps, from creating the topic to deleting it. Each test round
         // kills the broker during a different step.

@@ -41,7 +41,7 @@ final class ConsumerProcessLauncher implements AutoCloseable {
 
   /** Starts {@code count} members with the given Java client release in one process. */
   void join(ApacheRelease release, String name, int count, String... configs) {
-    ApacheCliToolRunner runner = ApacheCliToolRunner.forLoad(release);
+    ApacheCliToolRunner runner = ApacheCliToolRunner.forLongRuns(release);
     processes.add(runner);
     List<String> arguments =
         new ArrayList<>(

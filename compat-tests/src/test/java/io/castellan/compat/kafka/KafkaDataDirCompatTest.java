@@ -55,7 +55,7 @@ class KafkaDataDirCompatTest {
       List.of("log.segment.bytes=50000", "zookeeper.session.timeout.ms=4000");
 
   private static final ApacheCliToolRunner CLIENT =
-      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1).withSharedClassLoader();
 
   @AfterAll
   static void closeClient() {

@@ -30,7 +30,7 @@ final class KafkaTestSetupClient implements AutoCloseable {
   }
 
   KafkaTestSetupClient(ApacheRelease release) {
-    runner = ApacheCliToolRunner.forLoad(release);
+    runner = ApacheCliToolRunner.forLongRuns(release);
   }
 
   /** Creates a topic. Each of the {@code options} is one additional argument without spaces. */

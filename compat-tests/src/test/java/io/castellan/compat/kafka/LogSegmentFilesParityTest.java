@@ -47,7 +47,7 @@ class LogSegmentFilesParityTest {
       throws Exception {
     Path apacheDir = root.resolve("apache");
     Path castellan = Files.createDirectory(root.resolve("castellan"));
-    try (ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_3_9_2)) {
+    try (ApacheCliToolRunner client = ApacheCliToolRunner.forLongRuns(ApacheRelease.KAFKA_3_9_2)) {
       Outcome expected = runOnApacheKafka(client, apacheDir);
       Outcome found =
           runScenario(

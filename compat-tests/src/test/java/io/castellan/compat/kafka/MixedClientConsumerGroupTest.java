@@ -151,7 +151,7 @@ class MixedClientConsumerGroupTest {
     private final ConsumerProcessLauncher consumers;
     private final RecordedConsumerHistoryReader journals;
     private final ApacheCliToolRunner tools =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1);
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_4_1).withSharedClassLoader();
     private Map<Integer, Long> committed = Map.of();
     private Map<Path, Integer> journalLengths = Map.of();
 

@@ -80,7 +80,7 @@ class ShareGroupCompatTest {
   }
 
   private static void runScenario(String bootstrap) {
-    try (ApacheCliToolRunner tools = ApacheCliToolRunner.forLoad(ApacheRelease.KAFKA_4_4_0)) {
+    try (ApacheCliToolRunner tools = ApacheCliToolRunner.forLongRuns(ApacheRelease.KAFKA_4_4_0)) {
       CliToolResult clientRun =
           tools.run(
               ShareConsumerDeliveryCountPrinter.class.getName(),

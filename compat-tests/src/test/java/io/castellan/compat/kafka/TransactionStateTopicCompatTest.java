@@ -50,7 +50,7 @@ class TransactionStateTopicCompatTest {
     List<String> committed = new ArrayList<>();
     String apacheToolOutput = "";
     try (ApacheCliToolRunner client =
-        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
+        ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader()) {
       for (String name : TURNS) {
         try (SingleBrokerClusterProcesses servers =
             name.equals("apache")

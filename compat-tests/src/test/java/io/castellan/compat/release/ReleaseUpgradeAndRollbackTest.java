@@ -44,7 +44,7 @@ class ReleaseUpgradeAndRollbackTest {
           "zookeeper.session.timeout.ms=4000");
 
   private static final ApacheCliToolRunner CLIENT =
-      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2);
+      ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2).withSharedClassLoader();
 
   @AfterAll
   static void stopClient() {
