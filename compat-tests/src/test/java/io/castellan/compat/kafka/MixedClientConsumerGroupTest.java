@@ -231,9 +231,19 @@ class MixedClientConsumerGroupTest {
       try {
         Await.until(description, TIMEOUT, () -> consumers.allRunning() && condition.holds());
       } catch (IllegalStateException e) {
+        String clients = journals.assignments() + consumers.exitErrors();
         throw new AssertionError(
-            e.getMessage() + ": " + journals.assignments() + consumers.exitErrors(), e);
+            e.getMessage() + ": " + clients + describe("--state") + describe("--members"), e);
       }
+    }
+
+    /** Returns the coordinator's view of the group, for a failure message. */
+    private String describe(String option) {
+      String arguments =
+          "--bootstrap-server 127.0.0.1:%d --describe --group %s %s"
+              .formatted(kafkaPort, GROUP, option);
+      CliToolResult run = tools.run(ApacheCliTool.GROUPS, arguments.split(" "));
+      return "\n" + run.out() + run.err();
     }
 
     /**
