@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.luben.zstd.Zstd;
@@ -22,6 +23,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
@@ -168,12 +170,17 @@ class BatchDecompressorTest {
   @Test
   void rejectsZstdFrameWithWrongContentSizeAndEmptyLastBlock() {
     assertNull(readBothWays(zstdBatchWithEmptyLastBlock(0, ZSTD_RAW_BLOCK)).error);
-    assertNotNull(readBothWays(zstdBatchWithEmptyLastBlock(5, ZSTD_RAW_BLOCK)).error);
+    assertRejectedAsByApacheKafka(zstdBatchWithEmptyLastBlock(5, ZSTD_RAW_BLOCK));
   }
 
   @Test
   void rejectsZstdFrameWithContentSizeAndEmptyCompressedBlock() {
-    assertNotNull(readBothWays(zstdBatchWithEmptyLastBlock(0, ZSTD_COMPRESSED_BLOCK)).error);
+    assertRejectedAsByApacheKafka(zstdBatchWithEmptyLastBlock(0, ZSTD_COMPRESSED_BLOCK));
+  }
+
+  private void assertRejectedAsByApacheKafka(RecordBatch batch) {
+    assertThrows(KafkaException.class, () -> readWithApache(batch));
+    assertNotNull(readBothWays(batch).error);
   }
 
   /** Builds a single-segment frame of a raw block with one record, and an empty last block. */
