@@ -214,6 +214,7 @@ class ZkMisbehavingClientTest {
         }
         client.send(21, OpCode.SET_DATA, new SetData.Request("/", new byte[6000], -1)::write);
         assertThrows(IOException.class, client::receive);
+        client.awaitClose();
       }
       for (int i = 0; i < 3; i++) {
         // SASL requests take a different code path from other requests. Check that their bytes no
