@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
-import org.jctools.queues.MpscUnboundedArrayQueue;
+import org.jctools.queues.unpadded.MpscUnboundedUnpaddedArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,8 +63,12 @@ public final class ResponseQueue {
   private final long maxOutstandingBytes;
   private final Consumer<Object> discard;
   private final Executor pushExecutor;
-  private final ArrayDeque<Slot> slots = new ArrayDeque<>();
-  private final MpscUnboundedArrayQueue<Object> arrivals = new MpscUnboundedArrayQueue<>(CHUNK);
+  private final ArrayDeque<Slot> slots = new ArrayDeque<>(2);
+
+  /** Unpadded, because cache line padding would add over 500 bytes to every connection. */
+  private final MpscUnboundedUnpaddedArrayQueue<Object> arrivals =
+      new MpscUnboundedUnpaddedArrayQueue<>(CHUNK);
+
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private long outstandingBytes;
   private int outstandingWeight;

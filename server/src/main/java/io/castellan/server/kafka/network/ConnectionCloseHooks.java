@@ -11,9 +11,11 @@ import java.util.Set;
  * when the client half-closes it. Owned by the connection's event loop.
  */
 public final class ConnectionCloseHooks {
-  private final Set<Runnable> hooks = Collections.newSetFromMap(new IdentityHashMap<>(4));
-  private final Set<Runnable> inputClosedHooks =
-      Collections.newSetFromMap(new IdentityHashMap<>(4));
+  /** Stands in for a set until its first hook, because many connections never register one. */
+  private static final Set<Runnable> NONE = Collections.emptySet();
+
+  private Set<Runnable> hooks = NONE;
+  private Set<Runnable> inputClosedHooks = NONE;
   private boolean closed;
   private boolean inputClosed;
 
@@ -33,7 +35,7 @@ public final class ConnectionCloseHooks {
     if (inputClosed) {
       hook.run();
     } else {
-      inputClosedHooks.add(hook);
+      inputClosedHooks = with(inputClosedHooks, hook);
     }
   }
 
@@ -53,7 +55,7 @@ public final class ConnectionCloseHooks {
     if (closed) {
       hook.run();
     } else {
-      hooks.add(hook);
+      hooks = with(hooks, hook);
     }
   }
 
@@ -71,6 +73,13 @@ public final class ConnectionCloseHooks {
     closed = true;
     inputClosedHooks.clear();
     runAll(hooks);
+  }
+
+  private static Set<Runnable> with(Set<Runnable> current, Runnable hook) {
+    Set<Runnable> mutable =
+        current == NONE ? Collections.newSetFromMap(new IdentityHashMap<>(4)) : current;
+    mutable.add(hook);
+    return mutable;
   }
 
   private static void runAll(Set<Runnable> pending) {
