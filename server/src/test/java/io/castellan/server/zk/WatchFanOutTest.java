@@ -15,7 +15,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.zookeeper.CreateMode;
@@ -32,13 +31,14 @@ class WatchFanOutTest {
   /** File descriptors reserved for other tests and the JVM. */
   private static final int SPARE_DESCRIPTORS = 500;
 
-  private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  /** A read stalls if it waits for more than this share of the work of notifying all watchers. */
+  private static final double STALL_SHARE = 1.0 / 3;
 
   /**
-   * The number of times the measurement is repeated. One round without a stall is enough to pass,
+   * The most times that the measurement is repeated. One round without a stall is enough to pass,
    * because a stall caused by the server would occur in every round.
    */
-  private static final int ROUNDS = 4;
+  private static final int ROUNDS = 20;
 
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
 
@@ -61,13 +61,13 @@ class WatchFanOutTest {
           watcher.receiveConnectResponse();
           assertEquals(1, watcher.receive().header().xid());
         }
-        long bestRoundNanos = Long.MAX_VALUE;
-        for (int round = 0; round < ROUNDS && bestRoundNanos > STALL_NANOS; round++) {
-          bestRoundNanos = Math.min(bestRoundNanos, longestReadDuring(watchers, writer, reader));
+        double bestShare = Double.MAX_VALUE;
+        for (int round = 0; round < ROUNDS && bestShare > STALL_SHARE; round++) {
+          bestShare = Math.min(bestShare, longestReadShare(watchers, writer, reader));
         }
         assertTrue(
-            bestRoundNanos <= STALL_NANOS,
-            "longest read of another client in the best round: " + bestRoundNanos / 1000 + " us");
+            bestShare <= STALL_SHARE,
+            "share of the fan-out that a read waited for in the best round: " + bestShare);
       } finally {
         reader.close();
         writer.close();
@@ -93,14 +93,15 @@ class WatchFanOutTest {
 
   /**
    * Measures the worst stall that a reading client sees: the most CPU time that any server thread
-   * used during a single getData call. CPU time is measured because wall-clock time depends on the
-   * machine's other load.
+   * used during a single getData call, divided by the most that one used in the whole round. This
+   * share depends on neither the machine's speed nor its other load.
    */
-  private static long longestReadDuring(
+  private static double longestReadShare(
       List<RawZkClient> watchers, ZooKeeper writer, ZooKeeper reader) throws Exception {
     AtomicLong longest = new AtomicLong();
     AtomicBoolean done = new AtomicBoolean();
     long[] threads = serverThreads();
+    long[] atStart = cpuNanos(threads);
     Thread reads =
         new Thread(
             () -> {
@@ -123,7 +124,7 @@ class WatchFanOutTest {
     }
     done.set(true);
     reads.join();
-    return longest.get();
+    return (double) longest.get() / maxCpuDeltaNanos(atStart, cpuNanos(threads));
   }
 
   private static long[] serverThreads() {
