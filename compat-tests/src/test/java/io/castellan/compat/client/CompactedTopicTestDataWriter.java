@@ -18,6 +18,10 @@ import org.apache.kafka.clients.producer.ProducerRecord;
  */
 public final class CompactedTopicTestDataWriter {
   private static final int SEGMENT_BYTES = 6_000;
+
+  /** A batch with this value leaves 26 bytes of a segment, so it shares one with no other. */
+  private static final int ROLL_VALUE_BYTES = SEGMENT_BYTES - 100;
+
   private static final int ROUNDS = 250;
   private static final long ROLL_TIMESTAMP_MS = 1_700_000_000_000L;
   private static final List<String> CODECS = List.of("none", "gzip", "lz4", "zstd", "snappy");
@@ -39,7 +43,7 @@ public final class CompactedTopicTestDataWriter {
       producer
           .send(
               new ProducerRecord<>(
-                  topic, 0, ROLL_TIMESTAMP_MS, bytes("roll"), new byte[SEGMENT_BYTES - 200]))
+                  topic, 0, ROLL_TIMESTAMP_MS, bytes("roll"), new byte[ROLL_VALUE_BYTES]))
           .get();
     }
   }
