@@ -55,7 +55,7 @@ final class ResponseErrorCounter {
         return new VersionedField(
             field,
             since == null ? 0 : since.value(),
-            until == null ? Integer.MAX_VALUE : until.value());
+            until == null ? Integer.MAX_VALUE : until.value() - 1);
       } catch (NoSuchFieldException impossible) {
         throw new IllegalStateException(component + " has no field", impossible);
       }
