@@ -20,6 +20,7 @@ import java.util.stream.Collectors;
  * @param loads the loads of the production phase
  * @param servers the brokers that the production phase measures
  * @param rounds the rounds of each load in the production phase
+ * @param pauseSeconds how long the production phase waits before each broker and each paced floor
  * @param seconds the duration of the soak phase
  * @param seed the seed for the soak phase's faults
  */
@@ -29,6 +30,7 @@ record BenchmarkOptions(
     Set<ProductionBenchmarkWorkload> loads,
     Set<BrokerUnderTest> servers,
     int rounds,
+    int pauseSeconds,
     int seconds,
     int seed) {
   private static final int MAX_NUMBER = 999_999_999;
@@ -41,6 +43,8 @@ record BenchmarkOptions(
           "--server",
           BenchmarkPhase.PRODUCTION,
           "--rounds",
+          BenchmarkPhase.PRODUCTION,
+          "--pause",
           BenchmarkPhase.PRODUCTION,
           "--seconds",
           BenchmarkPhase.SOAK,
@@ -58,6 +62,7 @@ record BenchmarkOptions(
     Set<BrokerUnderTest> servers = EnumSet.noneOf(BrokerUnderTest.class);
     int runs = 1;
     int rounds = 6;
+    int pauseSeconds = 0;
     int seconds = 3600;
     int seed = 1 + new Random().nextInt(MAX_NUMBER);
     for (Iterator<String> rest = arguments.iterator(); rest.hasNext(); ) {
@@ -65,6 +70,7 @@ record BenchmarkOptions(
       switch (argument) {
         case "--runs" -> runs = number(argument, rest, 1);
         case "--rounds" -> rounds = number(argument, rest, 1 + ProductionLoadBenchmark.WARM_ROUNDS);
+        case "--pause" -> pauseSeconds = number(argument, rest, 0);
         case "--seconds" -> seconds = number(argument, rest, 1);
         case "--seed" -> seed = number(argument, rest, 0);
         case "--load" ->
@@ -115,6 +121,7 @@ record BenchmarkOptions(
         loads.isEmpty() ? EnumSet.allOf(ProductionBenchmarkWorkload.class) : loads,
         servers.isEmpty() ? EnumSet.allOf(BrokerUnderTest.class) : servers,
         rounds,
+        pauseSeconds,
         seconds,
         seed);
   }

@@ -133,6 +133,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
     List<Step> steps = steps(load);
     Map<BrokerUnderTest, double[][]> costs = new EnumMap<>(BrokerUnderTest.class);
     for (BrokerUnderTest broker : run.options().servers()) {
+      pause();
       costs.put(broker, measureRounds(broker, load, steps));
     }
     for (int i = 0; i < steps.size(); i++) {
@@ -166,6 +167,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       return DoubleStream.generate(() -> Double.NaN).limit(rounds).toArray();
     }
     Duration roundTime = requireNonNull(fastestProduce.get(load));
+    pause();
     double[] costs = floors.producePaced(load, rounds, ROUND_BYTES, roundTime);
     System.err.printf(
         Locale.ROOT,
@@ -174,6 +176,15 @@ final class ProductionLoadBenchmark implements AutoCloseable {
         Arrays.stream(costs).mapToObj(BenchmarkResult::formatValue).collect(joining(" ")),
         roundTime.toMillis() / 1e3);
     return costs;
+  }
+
+  /**
+   * Gives a virtual machine time to return the page cache of the deleted logs to its host. Without
+   * a pause, the next measurement may reuse that memory, which is several times cheaper than the
+   * new memory that a growing log needs.
+   */
+  private void pause() {
+    BenchmarkMain.sleep(Duration.ofSeconds(run.options().pauseSeconds()));
   }
 
   private static double warmMean(double[] rounds) {
