@@ -150,6 +150,7 @@ class ArchitectureTest {
                         "server.auth",
                         "server.config",
                         "server.derived",
+                        "server.heap",
                         "server.http",
                         "server.kafkaclient",
                         "server.lane",

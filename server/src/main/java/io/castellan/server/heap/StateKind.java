@@ -1,0 +1,27 @@
+package io.castellan.server.heap;
+
+import java.util.Locale;
+
+/** A kind of state that clients create. A flood of one kind leaves room for the others. */
+public enum StateKind {
+  /** Groups, with their committed offsets and share state. */
+  GROUPS,
+  MEMBERS,
+  TRANSACTIONAL_IDS,
+  PRODUCER_IDS,
+  /** Topics and their partitions. */
+  TOPICS,
+  /** Kafka's ACLs, and the other entries that administrators create: configs, users and tokens. */
+  ACLS,
+  /** Persistent znodes, with their ACLs. */
+  ZNODES,
+  /** Apart from other znodes, so that brokers can register when those have no more room. */
+  EPHEMERAL_ZNODES,
+  WATCHES,
+  SESSIONS;
+
+  /** Returns the name in metrics and log lines, such as {@code producer_ids}. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}
