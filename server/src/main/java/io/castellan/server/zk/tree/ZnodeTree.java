@@ -16,6 +16,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The applied state of a server: the data tree and the sessions as of the last applied transaction.
@@ -23,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * #image}.
  */
 public final class ZnodeTree {
+  private static final Logger log = LoggerFactory.getLogger(ZnodeTree.class);
+
   /**
    * The data version that Apache ZooKeeper reports in the stat of the {@code /zookeeper/config}
    * znode.
@@ -309,14 +313,24 @@ public final class ZnodeTree {
    */
   public List<ZnodeChange> deleteOrphanedEphemerals() {
     List<String> orphans = new ArrayList<>();
+    // Without extendedTypesEnabled, a TTL znode looks like an ephemeral one whose session is gone.
+    List<String> ttlZnodes = new ArrayList<>();
     ephemerals
         .bySession()
         .forEach(
             (session, paths) -> {
-              if (!sessionTimeoutsMs.containsKey(session)) {
-                orphans.addAll(paths);
+              if (sessionTimeoutsMs.containsKey(session)) {
+                return;
               }
+              (ZnodeType.isTtlOwner(session) ? ttlZnodes : orphans).addAll(paths);
             });
+    if (!ttlZnodes.isEmpty()) {
+      log.warn(
+          "Found TTL znodes, but TTL support is off; they are kept and do not expire. Set"
+              + " extendedTypesEnabled=true count={} example={}",
+          ttlZnodes.size(),
+          ttlZnodes.get(0));
+    }
     DataTreeEditor editor = new DataTreeEditor(image);
     for (String path : orphans) {
       editor.delete(path, lastZxid);

@@ -38,11 +38,15 @@ public enum ZnodeType {
     } else if (owner == CONTAINER_OWNER) {
       return CONTAINER;
     } else if (options.extendedTypesEnabled()
-        && (owner >>> FEATURE_SHIFT == (EXTENDED << 16 | TTL_FEATURE)
-            || (options.emulate353TtlNodes() && owner < 0))) {
+        && (isTtlOwner(owner) || (options.emulate353TtlNodes() && owner < 0))) {
       return TTL;
     }
     return EPHEMERAL;
+  }
+
+  /** Returns whether a stored ephemeralOwner value encodes a time to live, enabled or not. */
+  static boolean isTtlOwner(long owner) {
+    return owner >>> FEATURE_SHIFT == (EXTENDED << 16 | TTL_FEATURE);
   }
 
   /** Returns the stored ephemeralOwner value that encodes the given time to live. */
