@@ -113,6 +113,14 @@ public final class ZkDataRecovery {
         ZkSnapshotReader.read(candidate, visitor, config.maxLengthBytes(), nanoTime);
         return candidate;
       } catch (JuteException e) {
+        if (ZkSnapshotReader.hasNewerFormat(candidate.path()) && !logsReach(candidate.zxid())) {
+          throw StorageException.invalidState(
+              candidate.path(),
+              "the snapshot has an unknown format version ("
+                  + e.getMessage()
+                  + "), and the transaction logs do not contain all of its changes. Start the"
+                  + " server that wrote it, or move the file away to give up those changes");
+        }
         log.warn(
             "Skipping a corrupt snapshot and trying an older one file={} problem={}",
             candidate.path(),

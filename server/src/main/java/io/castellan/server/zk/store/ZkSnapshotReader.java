@@ -6,6 +6,7 @@ import io.castellan.zk.protocol.data.Id;
 import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.TxnDigest;
+import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.ClosedChannelException;
@@ -92,6 +93,16 @@ public final class ZkSnapshotReader {
         throw new JuteException("corrupt compressed stream: " + e);
       }
       throw StorageException.failed("read", path, e);
+    }
+  }
+
+  /** Returns whether the file has a snapshot's magic number and a later format version. */
+  static boolean hasNewerFormat(Path path) {
+    try (InputStream raw = Files.newInputStream(path);
+        DataInputStream in = new DataInputStream(compressionOf(path).decompress(raw))) {
+      return in.readInt() == ZkSnapshotFormat.MAGIC && in.readInt() > ZkSnapshotFormat.VERSION;
+    } catch (IOException | JuteException e) {
+      return false;
     }
   }
 

@@ -1,13 +1,17 @@
 package io.castellan.server.zk.store;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HexFormat;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -38,5 +42,26 @@ class CorruptZkSnapshotTest {
             .recover(new DigestVerifyingDataTreeLoader(new ZnodeTree(DataTreeOptions.DEFAULT)));
 
     assertEquals(older, recovered.snapshot());
+  }
+
+  @Test
+  void snapshotOfNewerFormatIsSkippedOnlyIfLogsReplaceIt() throws IOException {
+    ZkDataDirLayout layout = new ZkDataDirLayout(directory, directory);
+    ZkSnapshotFileWriter.write(layout, TxnLogFixtures.rootOnlyTree(1), ZkSnapshotConfig.DEFAULT);
+    Path newer =
+        ZkSnapshotFileWriter.write(
+            layout, TxnLogFixtures.rootOnlyTree(3), ZkSnapshotConfig.DEFAULT);
+    byte[] bytes = Files.readAllBytes(newer);
+    bytes[7] = ZkSnapshotFormat.VERSION + 1;
+    Files.write(newer, bytes);
+    ZkDataRecovery recovery = new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> 0);
+
+    StorageException refused =
+        assertThrows(
+            StorageException.class, () -> recovery.recover(new RecordingSnapshotAndTxnVisitor()));
+    assertTrue(String.valueOf(refused.getMessage()).contains("unknown format version"));
+
+    TxnLogFixtures.write(layout, 2, 3);
+    assertEquals(3, recovery.recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());
   }
 }
