@@ -113,7 +113,11 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   }
 
   private void endTransaction(RecordBatch batch, Record marker) throws InvalidRecordException {
-    boolean committed = ControlRecord.of(marker).type() == ControlRecord.Type.COMMIT;
+    ControlRecord.Type type = ControlRecord.of(marker).type();
+    if (type == ControlRecord.Type.OTHER) {
+      return;
+    }
+    boolean committed = type == ControlRecord.Type.COMMIT;
     recordCount +=
         openTransactions.completeTransaction(batch.producerId(), marker.offset(), committed, sink);
   }
