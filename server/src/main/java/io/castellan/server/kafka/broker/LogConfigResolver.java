@@ -16,6 +16,8 @@ import org.slf4j.LoggerFactory;
 final class LogConfigResolver {
   private static final Logger log = LoggerFactory.getLogger(LogConfigResolver.class);
 
+  private static final String POLICY = "cleanup.policy";
+
   /**
    * A cached topic log config and the inputs that produced it.
    *
@@ -54,8 +56,25 @@ final class LogConfigResolver {
     for (String problem : problems) {
       log.error("Skipping invalid topic config topic={} reason={}", topic, problem);
     }
+    if (!problems.isEmpty()) {
+      keepRecords(overrides, usable);
+    }
     TopicConfig config = TopicConfig.of(usable, broker);
     last = new CacheEntry(problems.isEmpty() ? null : topic, Map.copyOf(overrides), broker, config);
     return config;
+  }
+
+  /**
+   * Replaces each skipped override that governs deletion with a value that deletes nothing. The
+   * broker's default may be shorter than what the topic asked for.
+   */
+  private static void keepRecords(Map<String, String> overrides, Map<String, String> usable) {
+    boolean policySkipped =
+        overrides.containsKey(POLICY) && usable.putIfAbsent(POLICY, "delete") == null;
+    for (String limit : List.of("retention.ms", "retention.bytes")) {
+      if (policySkipped || (overrides.containsKey(limit) && !usable.containsKey(limit))) {
+        usable.put(limit, "-1");
+      }
+    }
   }
 }
