@@ -36,6 +36,12 @@ public record ControllerSettings(
   public record Shutdown(boolean enabled, int attempts, long backoffMs) {}
 
   static ControllerSettings of(Settings settings) {
+    if (settings.getBoolean("zookeeper.metadata.migration.enable")) {
+      throw new ConfigException(
+          "zookeeper.metadata.migration.enable is true, but Castellan cannot take part in a"
+              + " migration to KRaft. Run Apache Kafka on this broker, or revert the migration and"
+              + " remove the key");
+    }
     return new ControllerSettings(
         settings.getText("inter.broker.protocol.version"),
         settings.getBoolean("unclean.leader.election.enable"),

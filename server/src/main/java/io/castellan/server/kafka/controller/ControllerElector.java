@@ -10,6 +10,7 @@ import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.GetData;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -48,6 +49,7 @@ public final class ControllerElector {
   private final LongSupplier wallClockMs;
   private final IntSupplier highestSeenEpoch;
   private final Listener listener;
+  private final Consumer<String> onUnsupported;
   private boolean elected;
   private boolean shuttingDown;
 
@@ -65,18 +67,22 @@ public final class ControllerElector {
    * Creates the elector.
    *
    * @param highestSeenEpoch supplies the highest controller epoch that this broker has seen
+   * @param onUnsupported receives an error message if a KRaft controller takes over; the broker
+   *     must then stop
    */
   public ControllerElector(
       RetryingZkClient znodes,
       int brokerId,
       LongSupplier wallClockMs,
       IntSupplier highestSeenEpoch,
-      Listener listener) {
+      Listener listener,
+      Consumer<String> onUnsupported) {
     this.znodes = znodes;
     this.brokerId = brokerId;
     this.wallClockMs = wallClockMs;
     this.highestSeenEpoch = highestSeenEpoch;
     this.listener = listener;
+    this.onUnsupported = onUnsupported;
   }
 
   /** Returns whether a watch event on this path requires a call to {@link #checkController}. */
@@ -203,7 +209,11 @@ public final class ControllerElector {
       deleteControllerZnodeIfOwnedBy(node.stat().ephemeralOwner(), String.valueOf(e.getMessage()));
       return;
     }
-    if (node.stat().ephemeralOwner() != znodes.sessionId()) {
+    String refusal = controller.refusal();
+    if (refusal != null) {
+      resign("a KRaft controller holds /controller");
+      onUnsupported.accept(refusal);
+    } else if (node.stat().ephemeralOwner() != znodes.sessionId()) {
       otherControllerId = controller.brokerId();
       otherControllerSession = node.stat().ephemeralOwner();
       resign("broker " + controller.brokerId() + " holds /controller");

@@ -47,9 +47,9 @@ import org.slf4j.LoggerFactory;
  * elections, and performs the controlled shutdown. Owned by the controller lane; public methods may
  * be called from any thread.
  *
- * <p>Call {@link #connect}, {@link #resolveIdentity}, {@link #join} and {@link #close} in this
- * order. Request handlers do not use this class, but the {@link MetadataCache}, {@link ZkStores}
- * and {@link ControllerClient} that it creates.
+ * <p>Call {@link #connect}, {@link #checkClusterSupported}, {@link #resolveIdentity}, {@link #join}
+ * and {@link #close} in this order. Request handlers do not use this class, but the {@link
+ * MetadataCache}, {@link ZkStores} and {@link ControllerClient} that it creates.
  */
 public final class BrokerLifecycle implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BrokerLifecycle.class);
@@ -66,6 +66,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private final ControllerClient controllerClient;
   private final PartitionReplicationStats replicationStats = new PartitionReplicationStats();
   private final BrokerZkSessionStats sessionStats = new BrokerZkSessionStats();
+  private final CompletableFuture<Void> supported = new CompletableFuture<>();
   private final CompletableFuture<ClusterAndBrokerId> identified = new CompletableFuture<>();
   private final CompletableFuture<Void> joined = new CompletableFuture<>();
   private @Nullable Membership membership;
@@ -127,6 +128,18 @@ public final class BrokerLifecycle implements AutoCloseable {
         new BrokerLifecycle(membershipConfig, servers, clientFactory, lane, sessionFile);
     lane.execute(lifecycle::startOnLane);
     return lifecycle;
+  }
+
+  /**
+   * Checks that this release can join the cluster, without writing anything.
+   *
+   * @return a future that fails with {@link BrokerClusterJoinException} if it cannot, or if there
+   *     is no session within {@code zookeeper.connection.timeout.ms}
+   */
+  public CompletableFuture<Void> checkClusterSupported() {
+    lane.execute(
+        () -> new ClusterSupportCheck(znodes, this::failStart).run(() -> supported.complete(null)));
+    return supported;
   }
 
   /**
@@ -335,7 +348,8 @@ public final class BrokerLifecycle implements AutoCloseable {
                 brokerId,
                 lane.clock()::wallClockMs,
                 () -> controllerClient.onControllerEpoch(0),
-                controller),
+                controller,
+                this::onUnknownFeature),
             new DynamicConfigWatcher(
                 znodes,
                 lane.clock()::wallClockMs,
@@ -389,7 +403,7 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   /**
    * Stops the broker because the cluster has finalized a feature level that this release does not
-   * support.
+   * support, or has begun to migrate to KRaft.
    */
   private void onUnknownFeature(String reason) {
     if (joined.isDone()) {
@@ -402,6 +416,7 @@ public final class BrokerLifecycle implements AutoCloseable {
 
   private void failStart(String reason) {
     BrokerClusterJoinException failure = new BrokerClusterJoinException(reason);
+    supported.completeExceptionally(failure);
     identified.completeExceptionally(failure);
     joined.completeExceptionally(failure);
   }

@@ -6,7 +6,9 @@ import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -62,6 +64,11 @@ final class FinalizedFeatureWatcher {
           }
           FeatureZnode found;
           try {
+            String refusal = refusal(result.get().data());
+            if (refusal != null) {
+              onUnsupported.accept(refusal);
+              return;
+            }
             found = FeatureZnode.decode(result.get().data());
           } catch (MalformedKafkaZnodeException e) {
             log.error(
@@ -75,20 +82,26 @@ final class FinalizedFeatureWatcher {
                   ? new FinalizedFeatures(result.get().stat().version(), found.maxLevels())
                   : FinalizedFeatures.UNKNOWN);
           publish.accept(delta);
-          if (found.enabled()) {
-            found.maxLevels().forEach(this::checkSupported);
-          }
         });
   }
 
-  private void checkSupported(String feature, int level) {
-    int maxSupported = ClusterFeatures.MAX_LEVELS.getOrDefault(feature, 0);
-    if (level > maxSupported) {
-      onUnsupported.accept(
-          String.format(
-              "%s: the cluster has finalized %s at level %d, but this release supports at most %d."
-                  + " Upgrade this broker",
-              FeatureZnode.PATH, feature, level, maxSupported));
+  /** Returns why this release cannot run with the given {@code /feature} data, or null. */
+  static @Nullable String refusal(byte @Nullable [] data) {
+    if (FeatureZnode.isNewerFormat(data)) {
+      return FeatureZnode.PATH
+          + ": the format version is newer than 2, so the finalized features are unknown. Upgrade"
+          + " this broker";
     }
+    FeatureZnode features = FeatureZnode.decode(data);
+    for (Map.Entry<String, Integer> feature : features.maxLevels().entrySet()) {
+      int maxSupported = ClusterFeatures.MAX_LEVELS.getOrDefault(feature.getKey(), 0);
+      if (features.enabled() && feature.getValue() > maxSupported) {
+        return String.format(
+            "%s: the cluster has finalized %s at level %d, but this release supports at most %d."
+                + " Upgrade this broker",
+            FeatureZnode.PATH, feature.getKey(), feature.getValue(), maxSupported);
+      }
+    }
+    return null;
   }
 }

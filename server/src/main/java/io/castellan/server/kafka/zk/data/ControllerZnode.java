@@ -12,6 +12,17 @@ import org.jspecify.annotations.Nullable;
 public record ControllerZnode(int brokerId, long timestampMs, int kraftControllerEpoch) {
   public static final String PATH = "/controller";
 
+  /** Returns why a broker cannot work with this controller, or null if it can. */
+  public @Nullable String refusal() {
+    return kraftControllerEpoch < 0
+        ? null
+        : PATH
+            + ": KRaft controller "
+            + brokerId
+            + " has taken over the cluster in a migration from ZooKeeper, which Castellan does not"
+            + " support. Run Apache Kafka on this broker, or revert the migration";
+  }
+
   /** Encodes the {@code /controller} znode in format version 2. */
   public byte[] encode() {
     return ZnodeJsonWriter.writeObject(

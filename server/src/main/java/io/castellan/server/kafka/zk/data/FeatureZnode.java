@@ -50,6 +50,11 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
     return ZnodeJsonObject.parse(PATH, data).intOr("version", 1) == 1;
   }
 
+  /** Returns whether the znode's data has a format version that this release does not know. */
+  public static boolean isNewerFormat(byte @Nullable [] data) {
+    return ZnodeJsonObject.parse(PATH, data).intOr("version", 1) > 2;
+  }
+
   /** Parses the {@code /feature} znode in any of its format versions. */
   public static FeatureZnode decode(byte @Nullable [] data) {
     ZnodeJsonObject json = ZnodeJsonObject.parse(PATH, data);
