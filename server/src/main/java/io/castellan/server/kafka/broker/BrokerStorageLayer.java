@@ -23,6 +23,7 @@ import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.partition.StalledDiskControllerRequestGuard;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
+import io.castellan.server.kafka.zk.store.UnsupportedTopics;
 import io.castellan.server.lane.BackgroundIoExecutor;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -103,7 +104,7 @@ record BrokerStorageLayer(
             replication::moveBytesPerSecond);
     ReplicaManager replicaManager =
         ReplicaManager.open(
-            replicaSettings(config, settings, lifecycle.metadataCache().brokerId()),
+            replicaSettings(config, settings, lifecycle),
             logManager,
             partitions,
             replication.replicationContext(),
@@ -202,13 +203,16 @@ record BrokerStorageLayer(
   }
 
   private static ReplicaManager.Config replicaSettings(
-      BrokerConfig config, DynamicBrokerConfig settings, int brokerId) {
+      BrokerConfig config, DynamicBrokerConfig settings, BrokerLifecycle lifecycle) {
+    UnsupportedTopics unsupported = lifecycle.zkStores().unsupportedTopics();
     LogConfigResolver logConfigs = new LogConfigResolver();
     return new ReplicaManager.Config(
-        brokerId,
+        lifecycle.metadataCache().brokerId(),
         LogSettings.of(settings.effective()).recoveryThreadsPerDir(),
         config.topicDefaults(),
-        (topic, stored) -> logConfigs.resolve(topic, stored, settings.effective()));
+        (topic, stored) -> logConfigs.resolve(topic, stored, settings.effective()),
+        unsupported::refusalAtStartup,
+        unsupported::refusal);
   }
 
   private static LogCleaner startCleaner(

@@ -8,6 +8,7 @@ import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.UnsupportedTopics;
 import io.castellan.server.kafka.zk.store.ZkConsumerOffsetStore;
 import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
@@ -31,6 +32,7 @@ public final class ZkStores {
   private final Supplier<@Nullable ControllerStateMachineRunner> activeController;
   private final KafkaAclStore aclStore;
   private final ZkDelegationTokenStore tokenStore;
+  private final UnsupportedTopics unsupportedTopics;
   private volatile KafkaZnodeSchemaVersions format;
 
   /**
@@ -51,6 +53,7 @@ public final class ZkStores {
     this.lane = lane;
     this.metadataCache = metadataCache;
     this.activeController = activeController;
+    this.unsupportedTopics = new UnsupportedTopics(znodes, lane);
     this.aclStore = new KafkaAclStore(znodes, lane, lane.clock()::wallClockMs);
     this.tokenStore = new ZkDelegationTokenStore(znodes, lane, lane.clock()::wallClockMs);
   }
@@ -71,6 +74,11 @@ public final class ZkStores {
   /** Returns a writer for the dynamic configs of entities such as topics, brokers and users. */
   public ZkEntityConfigAdmin entityAdmin() {
     return new ZkEntityConfigAdmin(znodes, lane);
+  }
+
+  /** Returns the topics that this broker refuses to serve. */
+  public UnsupportedTopics unsupportedTopics() {
+    return unsupportedTopics;
   }
 
   /** Returns a writer for the finalized features. */

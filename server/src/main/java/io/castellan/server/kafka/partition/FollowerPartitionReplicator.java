@@ -233,6 +233,19 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         : BACK_OFF;
   }
 
+  /**
+   * Gives up the replica. To continue at the leader's first local segment, it would need the leader
+   * epochs and producer state from remote storage (KIP-405).
+   */
+  NextReplicaFetcherStep onMovedToTieredStorage() {
+    partition.refuse(
+        "broker "
+            + leader
+            + " has moved the next records to tiered storage, which Castellan does not support."
+            + " Keep the topic's replicas on Apache Kafka brokers");
+    return new NextReplicaFetcherStep.Stop();
+  }
+
   private PartitionLog log() {
     return partition.log();
   }

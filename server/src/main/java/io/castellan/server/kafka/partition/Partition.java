@@ -93,6 +93,9 @@ public final class Partition {
   private long unassignedChecks;
   private boolean repairQueued;
 
+  /** Whether the partition stays offline until the broker restarts; see {@link #refuse}. */
+  private boolean refused;
+
   /**
    * Creates a partition with no role.
    *
@@ -839,6 +842,32 @@ public final class Partition {
         });
   }
 
+  /**
+   * Takes the partition offline because it uses a feature that the broker lacks. The log is not
+   * changed again, unless the controller deletes it.
+   */
+  void refuse(String reason) {
+    lane().assertOwner();
+    if (!refused) {
+      commitAppends();
+      refused = true;
+      logRefusal(logger(), topicPartition, reason);
+      markOffline();
+      dataLossHandler.onOffline();
+    }
+  }
+
+  static void logRefusal(
+      RateLimitedPartitionLogger logger, TopicPartition topicPartition, String reason) {
+    logger.log(
+        log,
+        Level.ERROR,
+        "Refusing to serve a partition; this broker's replica is offline",
+        topicPartition,
+        "reason={}",
+        reason);
+  }
+
   private void cleanUpAfterOffline() {
     stopLeading();
     stopFollowing();
@@ -851,7 +880,7 @@ public final class Partition {
   void onStop() {
     lane().assertOwner();
     commitAppends();
-    role = role.stopped();
+    role = refused ? role.stopped().offline() : role.stopped();
     stopLeading();
     stopFollowing();
     failDelayedOperations(ErrorCode.NOT_LEADER_OR_FOLLOWER);

@@ -14,11 +14,14 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -66,8 +69,9 @@ final class PartitionLogStartupLoader {
    * Loads all logs and blocks until done.
    *
    * @param threadsPerDirectory {@code num.recovery.threads.per.data.dir}
+   * @param refusal returns why a topic's logs must be left as they are, or null
    */
-  void run(int threadsPerDirectory) {
+  void run(int threadsPerDirectory, Function<String, @Nullable String> refusal) {
     long startedMs = clock.monotonicMs();
     directories.markInUse();
     List<LaneGroup> groups = new ArrayList<>();
@@ -75,7 +79,7 @@ final class PartitionLogStartupLoader {
     Semaphore finished = new Semaphore(0);
     for (LogDirectory directory : directories.online()) {
       List<TopicPartition> partitions =
-          directory.partitions().stream()
+          withoutRefused(directory, refusal).stream()
               .filter(partition -> directories.directoryOf(partition) == directory)
               .toList();
       total += partitions.size();
@@ -116,6 +120,31 @@ final class PartitionLogStartupLoader {
           corruptLogs.size(),
           clock.monotonicMs() - startedMs);
     }
+  }
+
+  /** Returns the partitions to open. The others keep their files and checkpoint entries. */
+  private static List<TopicPartition> withoutRefused(
+      LogDirectory directory, Function<String, @Nullable String> refusal) {
+    List<TopicPartition> accepted = new ArrayList<>();
+    Map<String, String> refused = new TreeMap<>();
+    for (TopicPartition partition : directory.partitions()) {
+      String reason = refusal.apply(partition.topic());
+      if (reason == null) {
+        accepted.add(partition);
+      } else {
+        directory.checkpoints().markUnopened(partition);
+        refused.put(partition.topic(), reason);
+      }
+    }
+    refused.forEach(
+        (topic, reason) ->
+            log.error(
+                "Refusing to open a topic's logs; they are left unchanged and its replicas on this"
+                    + " broker are offline topic={} directory={} reason={}",
+                topic,
+                directory.path(),
+                reason));
+    return accepted;
   }
 
   private void await(Semaphore finished, int threads, int total, long startedMs) {

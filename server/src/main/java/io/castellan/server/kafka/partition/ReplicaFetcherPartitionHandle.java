@@ -104,6 +104,11 @@ public final class ReplicaFetcherPartitionHandle {
         follower -> follower.onOutOfRange(leaderLogStartOffset, leaderLogEndOffset), callback);
   }
 
+  /** Handles OFFSET_MOVED_TO_TIERED_STORAGE. */
+  public void onMovedToTieredStorage(Consumer<NextReplicaFetcherStep> callback) {
+    run(FollowerPartitionReplicator::onMovedToTieredStorage, callback);
+  }
+
   private void run(
       Function<FollowerPartitionReplicator, NextReplicaFetcherStep> work,
       Consumer<NextReplicaFetcherStep> callback) {

@@ -18,6 +18,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -47,12 +48,31 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * @param recoveryThreadsPerDirectory {@code num.recovery.threads.per.data.dir}
    * @param defaults the log config to use until a topic's config is known
    * @param topicConfig builds a log config from a topic's name and overrides; must not throw
+   * @param refusalAtStartup returns why a topic's logs must not be opened, or null
+   * @param refusal returns why a topic with the given overrides must not be served, or null
    */
   public record Config(
       int brokerId,
       int recoveryThreadsPerDirectory,
       TopicConfig defaults,
-      BiFunction<String, Map<String, String>, TopicConfig> topicConfig) {}
+      BiFunction<String, Map<String, String>, TopicConfig> topicConfig,
+      Function<String, @Nullable String> refusalAtStartup,
+      BiFunction<String, Map<String, String>, @Nullable String> refusal) {
+    /** Creates a config that refuses no topic. */
+    public Config(
+        int brokerId,
+        int recoveryThreadsPerDirectory,
+        TopicConfig defaults,
+        BiFunction<String, Map<String, String>, TopicConfig> topicConfig) {
+      this(
+          brokerId,
+          recoveryThreadsPerDirectory,
+          defaults,
+          topicConfig,
+          topic -> null,
+          (topic, overrides) -> null);
+    }
+  }
 
   /** Observes the replicas of this broker. Called on the storage lane of the partition. */
   public interface Listener {
@@ -131,7 +151,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
             partition -> logManager.placement(partition).owner(),
             managerConfig.defaults(),
             clock);
-    loader.run(managerConfig.recoveryThreadsPerDirectory());
+    loader.run(managerConfig.recoveryThreadsPerDirectory(), managerConfig.refusalAtStartup());
     loader
         .corruptLogs()
         .forEach(
@@ -283,6 +303,12 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     if (!partitionState.replicas().contains(managerConfig.brokerId())) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
     }
+    String refusal =
+        managerConfig.refusal().apply(topicPartition.topic(), partitionState.topicConfig());
+    if (refusal != null) {
+      refuse(owner, topicPartition, refusal);
+      return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
     TopicConfig config =
         managerConfig.topicConfig().apply(topicPartition.topic(), partitionState.topicConfig());
     LogDirectory currentDirectory = directories.directoryOf(topicPartition);
@@ -348,6 +374,15 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         logManager.onDiskFailure(failedDirectory, e);
       }
       return ErrorCode.KAFKA_STORAGE_ERROR;
+    }
+  }
+
+  private static void refuse(StorageLane owner, TopicPartition topicPartition, String reason) {
+    StorageLane.HostedPartition hosted = owner.get(topicPartition);
+    if (hosted == null) {
+      Partition.logRefusal(owner.logger(), topicPartition, reason);
+    } else {
+      hosted.partition().refuse(reason);
     }
   }
 
@@ -557,8 +592,13 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   @Override
   public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
     TopicConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
+    String refusal = managerConfig.refusal().apply(topic, topicConfig);
     for (ThreadSafePartitionFacade partition : registry.ofTopic(topic)) {
-      partition.updateConfig(config);
+      if (refusal == null) {
+        partition.updateConfig(config);
+      } else {
+        partition.partition().executor().execute(() -> partition.partition().refuse(refusal));
+      }
     }
   }
 }

@@ -85,6 +85,24 @@ class FollowerPartitionTest {
   }
 
   @Test
+  void followerStaysOfflineOnceLeaderHasMovedRecordsToTieredStorage() throws Exception {
+    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    try (ReplicaManagerFixture broker =
+        new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
+      assertEquals(ErrorCode.NONE, follow(broker));
+      ReplicaFetcherPartitionHandle follower = followers.take();
+      runStep(follower::resume);
+
+      assertInstanceOf(
+          NextReplicaFetcherStep.Stop.class, runStep(follower::onMovedToTieredStorage));
+
+      ReplicaManagerFixture.await(() -> broker.leaderAndIsrRequests.get() > 0);
+      ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 1, false));
+      assertEquals(ErrorCode.KAFKA_STORAGE_ERROR, applyLeaderAndIsr(broker, SELF, 2));
+    }
+  }
+
+  @Test
   void followerReportsReplicationFailureUntilLeaderSendsValidRecords() throws Exception {
     BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
     MetricRegistry metrics = new MetricRegistry();

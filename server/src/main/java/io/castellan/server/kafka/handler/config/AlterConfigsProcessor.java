@@ -141,8 +141,11 @@ final class AlterConfigsProcessor {
       checkTopic(name);
       return new Target(
           "topics/" + name,
-          (before, after) ->
-              TopicConfigValidator.validateAltered(name, after, layers().effective()),
+          (before, after) -> {
+            TopicConfigValidator.validateAltered(name, after, layers().effective());
+            TopicConfigValidator.validateTiering(
+                before, after, zkStores.unsupportedTopics().isTiered(name, before));
+          },
           StorageFormat.PLAIN);
     }
     if (type == ConfigResourceTypes.BROKER) {

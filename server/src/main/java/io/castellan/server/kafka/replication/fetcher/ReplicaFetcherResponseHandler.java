@@ -61,6 +61,8 @@ final class ReplicaFetcherResponseHandler {
     ErrorCode error = ErrorCode.forCode(data.errorCode());
     if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       fetcher.onOutOfRange(state);
+    } else if (error == ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
+      fetcher.runOnPartition(state, state.partition()::onMovedToTieredStorage);
     } else if (error != ErrorCode.NONE) {
       onError(state, error);
     } else if (data.divergingEpoch().epoch() >= 0 || data.divergingEpoch().endOffset() >= 0) {
