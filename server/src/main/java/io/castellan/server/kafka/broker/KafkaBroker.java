@@ -23,6 +23,7 @@ import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafka.zk.store.KafkaAclStore;
+import io.castellan.server.kafka.zk.store.UnsupportedTopics;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
@@ -165,7 +166,10 @@ public final class KafkaBroker implements AutoCloseable {
     BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
     this.lifecycle = lifecycle;
     runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
+    await(lifecycle.checkClusterSupported());
     ClusterAndBrokerId identity = resolveIdentity(lifecycle, directories);
+    UnsupportedTopics unsupported = lifecycle.zkStores().unsupportedTopics();
+    await(unsupported.load(new TieredStorageTraces(config.settings(), directories)::existFor));
     BrokerListenerReconfigurer listenerReconfigurer =
         network.applyDynamicConfig(lifecycle, maintenanceLane);
     KafkaAclStore acls = security.load(lifecycle, runtime);
@@ -237,6 +241,8 @@ public final class KafkaBroker implements AutoCloseable {
         (before, after) ->
             ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
     metadataCache.addImageListener(monitoring::onImage);
+    metadataCache.addImageListener(
+        (before, after) -> unsupported.onImage(before, after, replicas::updateTopicConfig));
     join(lifecycle, replicas, controllerRequests, network, storage.logManager());
 
     String initialTopics = config.settings().originals().get(StartupTopicSpec.KEY);

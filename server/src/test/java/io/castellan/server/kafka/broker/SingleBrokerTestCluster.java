@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -99,7 +100,13 @@ final class SingleBrokerTestCluster implements AutoCloseable {
 
   /** Shuts the broker down cleanly and starts it again. */
   void restart() throws Exception {
+    restart(() -> null);
+  }
+
+  /** Restarts the broker cleanly, and runs a task while it is down. */
+  void restart(Callable<?> whileDown) throws Exception {
     broker.close();
+    whileDown.call();
     broker = start();
   }
 
