@@ -108,10 +108,12 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
       @Nullable Object @Nullable [] arguments,
       @Nullable Throwable thrown) {
     Level threshold = logger.getEffectiveLevel();
+    boolean forced =
+        level == Level.INFO && !level.isGreaterOrEqual(threshold) && isStartupLine(format);
     // Let level checks such as isDebugEnabled() pass; they reach the filter without a format string
     // or an exception.
     if ((format == null && thrown == null)
-        || !level.isGreaterOrEqual(threshold)
+        || !(forced || level.isGreaterOrEqual(threshold))
         || !hasPrefix(logger, GUARDED)) {
       return FilterReply.NEUTRAL;
     }
@@ -132,11 +134,19 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
             thrown,
             limited ? MAX_CLIENT_CHARS : MAX_CHARS);
     if (escaped == null) {
-      return FilterReply.NEUTRAL;
+      return forced ? FilterReply.ACCEPT : FilterReply.NEUTRAL;
     }
     escaped.addMarker(marker);
     logger.callAppenders(escaped);
     return FilterReply.DENY;
+  }
+
+  /** Scripts wait for these lines, so they are logged at every level. */
+  private static boolean isStartupLine(@Nullable String format) {
+    return format != null
+        && (format.startsWith("broker started id=")
+            || format.startsWith("zookeeper serving address=")
+            || format.startsWith("Castellan is ready"));
   }
 
   private static boolean hasPrefix(Logger logger, List<String> prefixes) {

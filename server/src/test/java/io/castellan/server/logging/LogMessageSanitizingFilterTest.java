@@ -72,6 +72,17 @@ class LogMessageSanitizingFilterTest {
   }
 
   @Test
+  void startupLinesAreLoggedAtEveryLevel() {
+    context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(Level.OFF);
+
+    log.info("broker started id={}", 1);
+    log.info("Another line");
+    log.info("zookeeper serving address={}", "a\nb");
+
+    assertEquals(List.of("broker started id=1", "zookeeper serving address=a\\nb"), lines());
+  }
+
+  @Test
   void escapesControlCharactersInArguments() {
     int[] unsafe = {'\r', '\n', '\t', 0, 0x1b, 0x7f, 0x85, 0x9b, 0x2028, 0x2029, 0x202e, 0x2066};
     log.warn("id={} names={} n={}", new String(unsafe, 0, unsafe.length), List.of("é\n日"), 7);
