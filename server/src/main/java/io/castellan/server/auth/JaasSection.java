@@ -3,6 +3,7 @@ package io.castellan.server.auth;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigFileCharsetDecoder;
 import io.castellan.server.lifecycle.EmbeddedModeFlag;
+import java.io.File;
 import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
@@ -215,6 +216,25 @@ public record JaasSection(String name, List<Module> modules, Configuration confi
       }
     }
     return null;
+  }
+
+  /**
+   * Checks the keytab of a Kerberos login, without contacting the KDC.
+   *
+   * @throws ConfigException if the login cannot succeed without a keytab that is not readable
+   */
+  public void checkKeytab() {
+    String keytab = option("keyTab");
+    if (keytab != null
+        && modules.size() == 1
+        && Boolean.parseBoolean(option("useKeyTab"))
+        && !Boolean.parseBoolean(option("useTicketCache"))
+        && !"false".equalsIgnoreCase(option("isInitiator"))
+        && !new File(keytab.replaceFirst("(?i)^(any:)?file:", "")).canRead()) {
+      throw new ConfigException(
+          "JAAS section %s: cannot read the keytab %s. Check its path and permissions"
+              .formatted(name, keytab));
+    }
   }
 
   /** Returns whether the section has a login module of this class. */

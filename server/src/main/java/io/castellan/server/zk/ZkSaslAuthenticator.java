@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * <p>An exchange runs on its connection's event loop. It only computes hashes or decrypts a
  * Kerberos ticket, and reads no file other than a keytab.
  */
-final class ZkSaslAuthenticator {
+public final class ZkSaslAuthenticator {
   private static final Logger log = LoggerFactory.getLogger(ZkSaslAuthenticator.class);
 
   /**
@@ -49,6 +49,7 @@ final class ZkSaslAuthenticator {
   /** Apache ZooKeeper's login module. Only its JAAS options are read; the class is never loaded. */
   private static final String DIGEST_MODULE = "org.apache.zookeeper.server.auth.DigestLoginModule";
 
+  private static final String KAFKA_MODULES = "org.apache.kafka.common.security.";
   private static final String SUPER_USER = "super";
 
   private final @Nullable SaslServerMechanism mechanism;
@@ -73,19 +74,8 @@ final class ZkSaslAuthenticator {
    */
   static ZkSaslAuthenticator open(ZooAuth auth) throws IOException {
     ZooSasl sasl = auth.sasl();
-    JaasSection section = JaasSection.read(sasl.jaasFile(), sasl.section());
+    JaasSection section = section(sasl);
     if (section == null) {
-      if (sasl.sectionNamed()) {
-        throw new ConfigException(
-            "zookeeper.sasl.serverconfig names the JAAS section "
-                + sasl.section()
-                + ", but "
-                + (sasl.jaasFile() == null
-                    ? "java.security.auth.login.config is not set. Set it to a JAAS file that has"
-                        + " this section"
-                    : sasl.jaasFile()
-                        + " has no such section. Add the section or correct the name"));
-      }
       return new ZkSaslAuthenticator(null, auth);
     }
     SaslServerMechanism mechanism = mechanism(section, sasl);
@@ -96,14 +86,43 @@ final class ZkSaslAuthenticator {
     return new ZkSaslAuthenticator(mechanism, auth);
   }
 
+  /** Fails as {@link #open} would, but does not log in to Kerberos. */
+  public static void check(ZooSasl sasl) throws IOException {
+    JaasSection section = section(sasl);
+    if (section != null && section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
+      var unused = nameMapper(sasl);
+      section.checkKeytab();
+    } else if (section != null) {
+      mechanism(section, sasl).close();
+    }
+  }
+
+  private static @Nullable JaasSection section(ZooSasl sasl) throws IOException {
+    JaasSection section = JaasSection.read(sasl.jaasFile(), sasl.section());
+    if (section == null && sasl.sectionNamed()) {
+      throw new ConfigException(
+          "zookeeper.sasl.serverconfig names the JAAS section "
+              + sasl.section()
+              + ", but "
+              + (sasl.jaasFile() == null
+                  ? "java.security.auth.login.config is not set. Set it to a JAAS file that has"
+                      + " this section"
+                  : sasl.jaasFile() + " has no such section. Add the section or correct the name"));
+    }
+    return section;
+  }
+
   private static SaslServerMechanism mechanism(JaasSection section, ZooSasl sasl)
       throws IOException {
     UnaryOperator<String> nameMapper = nameMapper(sasl);
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
       return GssapiSaslMechanism.login(section, nameMapper);
     }
-    if (section.hasModule(DIGEST_MODULE)) {
-      Map<String, String> users = section.users();
+    // Apache ZooKeeper reads the user_ options of any module. Kafka's are common here.
+    Map<String, String> users = section.users();
+    if (!users.isEmpty()
+        || section.hasModule(DIGEST_MODULE)
+        || section.modules().stream().allMatch(m -> m.className().startsWith(KAFKA_MODULES))) {
       if (users.containsKey(SUPER_USER) && !sasl.superPassword().isEmpty()) {
         users.put(SUPER_USER, sasl.superPassword());
       }
@@ -118,7 +137,7 @@ final class ZkSaslAuthenticator {
             + GssapiSaslMechanism.LOGIN_MODULE
             + " or "
             + DIGEST_MODULE
-            + "; other modules cannot be loaded");
+            + " with user_NAME options; other modules cannot be loaded");
   }
 
   private static UnaryOperator<String> nameMapper(ZooSasl sasl) {

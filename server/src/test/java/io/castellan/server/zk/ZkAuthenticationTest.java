@@ -7,7 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.ClientIdentity;
@@ -24,6 +27,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import javax.security.auth.callback.Callback;
 import javax.security.auth.callback.NameCallback;
 import javax.security.auth.callback.PasswordCallback;
@@ -195,6 +199,30 @@ class ZkAuthenticationTest {
     String text = String.valueOf(error.getMessage());
     assertTrue(
         text.startsWith("zookeeper.sasl.serverconfig names the JAAS section Other, but "), text);
+  }
+
+  @Test
+  void usersOfKafkaLoginModuleMayLogIn() throws Exception {
+    Path jaas =
+        Files.writeString(
+            directory.resolve("plain.jaas"),
+            "Server { org.apache.kafka.common.security.plain.PlainLoginModule required user_a=\"b\"; };");
+    ZooCfg config =
+        ZooCfg.of(
+            Map.of("dataDir", directory.toString(), "clientPort", "1"),
+            Map.of("java.security.auth.login.config", jaas.toString()),
+            1);
+    ZkSaslAuthenticator.Exchange server = ZkSaslAuthenticator.open(config.auth()).begin();
+    SaslClientLogin.ClientExchange client =
+        ZkClientSaslLoginLoader.digestMd5("a", "b").newExchange("localhost");
+
+    byte[] challenge =
+        Objects.requireNonNull(
+            server.evaluateToken(client.evaluateChallenge(new byte[0]), "client").token());
+
+    assertEquals(
+        List.of(new Id("sasl", "a")),
+        server.evaluateToken(client.evaluateChallenge(challenge), "client").authenticatedIds());
   }
 
   @Test
