@@ -46,6 +46,17 @@ public final class KafkaSaslLoginFactory {
 
   private static SaslClientLogin kerberos(JaasSection section, String kerberosService)
       throws IOException {
+    String service = serviceName(section, kerberosService);
+    return new KerberosClientLogin(
+        section, host -> new KerberosName(service, resolveHostName(host), ""));
+  }
+
+  /**
+   * Returns the Kerberos service name of the brokers.
+   *
+   * @throws ConfigException if neither the section nor {@code kerberosService} gives one
+   */
+  public static String serviceName(JaasSection section, String kerberosService) {
     String configured = section.option("serviceName");
     String service = configured == null ? kerberosService : configured;
     if (service.isEmpty()) {
@@ -53,8 +64,7 @@ public final class KafkaSaslLoginFactory {
           "sasl.kerberos.service.name is not set. Set it to the first component of the brokers'"
               + " Kerberos principals, such as kafka");
     }
-    return new KerberosClientLogin(
-        section, host -> new KerberosName(service, resolveHostName(host), ""));
+    return service;
   }
 
   /** Returns the host name for an address, because Kerberos principals use DNS names. */

@@ -242,8 +242,8 @@ public final class ListenerSecurityFactory {
     }
   }
 
-  private static JaasSection loadJaasSection(
-      String listener, String mechanism, ListenerSecurity.Sasl sasl) throws IOException {
+  static JaasSection loadJaasSection(String listener, String mechanism, ListenerSecurity.Sasl sasl)
+      throws IOException {
     JaasSection section = findSection(listener, mechanism, sasl);
     if (mechanism.equals(GSSAPI)) {
       // JAAS login modules are executed only for GSSAPI, so the other mechanisms need no check for
@@ -335,7 +335,7 @@ public final class ListenerSecurityFactory {
     };
   }
 
-  private static String defaultRealm() {
+  static String defaultRealm() {
     try {
       return new KerberosPrincipal("any").getRealm();
     } catch (IllegalArgumentException noRealm) {
