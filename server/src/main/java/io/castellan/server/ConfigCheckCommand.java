@@ -32,6 +32,9 @@ final class ConfigCheckCommand {
       warnings.addAll(config.warnings());
       warnings.addAll(ConfigChecker.check(config));
     }
+    if (config.broker() != null) {
+      ConfigChecker.checkBrokerId(config.broker());
+    }
     warnings.addAll(UnauthenticatedListenerDetector.of(config));
     warnings.forEach(warning -> lines.add("Warning: " + warning));
     lines.add(

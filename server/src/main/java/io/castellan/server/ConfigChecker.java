@@ -1,27 +1,33 @@
 package io.castellan.server;
 
-import io.castellan.server.auth.JaasSection;
-import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.Settings;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooAdmin;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.security.runtime.ListenerAuthCheck;
 import io.castellan.server.tls.TlsContext;
+import io.castellan.server.zk.ZkSaslAuthenticator;
+import io.castellan.server.zk.pipeline.QuorumChannelSecurityInitializer;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,8 +35,6 @@ import org.jspecify.annotations.Nullable;
  * no port, writes nothing and does not contact ZooKeeper, a Kerberos KDC or an identity provider.
  */
 final class ConfigChecker {
-  private static final String JAAS_FILE_PROPERTY = "java.security.auth.login.config";
-
   private ConfigChecker() {}
 
   /**
@@ -39,6 +43,14 @@ final class ConfigChecker {
    * @throws ConfigException for the first problem that would prevent startup
    */
   static List<String> check(ServerConfig config) {
+    try {
+      return checkServers(config);
+    } catch (IOException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static List<String> checkServers(ServerConfig config) throws IOException {
     ZooCfg zooKeeper = config.zooKeeper();
     BrokerConfig broker = config.broker();
     KraftConfig kraft = config.kraft();
@@ -51,6 +63,9 @@ final class ConfigChecker {
     }
     if (broker != null) {
       checkBroker(broker, warnings);
+      if (kraft == null) {
+        ZkClientSaslLoginLoader.check();
+      }
     }
     ConsoleConfig console = EmbeddedWebConsole.configOf(config, null);
     if (console != null) {
@@ -59,12 +74,15 @@ final class ConfigChecker {
     return warnings;
   }
 
-  private static void checkKraft(KraftConfig config) {
+  private static void checkKraft(KraftConfig config) throws IOException {
     requireDirectory("metadata.log.dir or log.dirs", config.node().metadataDir(), true);
-    checkListeners(config.node().listeners().asListenerSettings(), !config.isOnlyController());
+    checkListeners(
+        config.settings(),
+        config.node().listeners().asListenerSettings(),
+        !config.isOnlyController());
   }
 
-  private static void checkZooKeeper(ZooCfg config) {
+  private static void checkZooKeeper(ZooCfg config) throws IOException {
     requireDirectory("dataDir", config.disk().dataDir(), config.disk().createDirs());
     requireDirectory("dataLogDir", config.disk().dataLogDir(), config.disk().createDirs());
     if (config.tls().isServed()) {
@@ -74,27 +92,20 @@ final class ConfigChecker {
     if (config.admin().enabled() && https != null) {
       open(https.tls());
     }
-    String jaasFile = config.auth().sasl().jaasFile();
-    String section = config.auth().sasl().section();
-    if (readJaas(jaasFile, section) == null && config.auth().sasl().sectionNamed()) {
-      throw missingSection("zookeeper.sasl.serverconfig", section);
-    }
+    ZkSaslAuthenticator.check(config.auth().sasl());
     if (config.ensemble() != null) {
       ZooTls.Quorum tls = config.tls().quorum();
       if (tls.speaksTls() || tls.acceptsPlain()) {
         open(tls.tls());
       }
       ZooQuorumSasl sasl = config.auth().betweenServers();
-      if (sasl != null && readJaas(jaasFile, sasl.serverSection()) == null) {
-        throw missingSection("quorum.auth.enableSasl", sasl.serverSection());
-      }
-      if (sasl != null && sasl.proves() && readJaas(jaasFile, sasl.learnerSection()) == null) {
-        throw missingSection("quorum.auth.learnerRequireSasl", sasl.learnerSection());
+      if (sasl != null) {
+        QuorumChannelSecurityInitializer.check(sasl, config.ensemble().membership());
       }
     }
   }
 
-  private static void checkBroker(BrokerConfig config, List<String> warnings) {
+  private static void checkBroker(BrokerConfig config, List<String> warnings) throws IOException {
     String key =
         config.settings().isSet("log.dir") && !config.settings().isSet("log.dirs")
             ? "log.dir"
@@ -113,9 +124,9 @@ final class ConfigChecker {
     warnings.addAll(unusable);
     var unused = BrokerPrometheusAddressParser.parse(System::getProperty);
     open(config.zooKeeper().tls());
-    readJaas(System.getProperty(JAAS_FILE_PROPERTY), "Client");
+    KafkaRequestResourceLimits.get();
     try {
-      checkListeners(config.listeners(), true);
+      checkListeners(config.settings(), config.listeners(), true);
     } catch (ConfigException e) {
       if (!config.settings().isSet("password.encoder.secret")) {
         throw e;
@@ -124,59 +135,45 @@ final class ConfigChecker {
     }
   }
 
-  private static void checkListeners(ListenerSettings listeners, boolean connectsToPeers) {
-    listeners
-        .security()
-        .forEach(
-            (name, security) -> {
-              open(security.tls());
-              ListenerSecurity.Sasl sasl = security.sasl();
-              if (sasl != null) {
-                boolean logsIn =
-                    connectsToPeers
-                        && (name.equals(listeners.interBroker())
-                            || name.equals(listeners.control()));
-                checkSasl(name.toLowerCase(Locale.ROOT), sasl, logsIn);
-              }
-            });
-  }
-
-  private static void checkSasl(String listener, ListenerSecurity.Sasl sasl, boolean logsIn) {
-    if (logsIn && !sasl.mechanisms().contains(sasl.ofBrokers())) {
-      throw new ConfigException(
-          "sasl.mechanism.inter.broker.protocol is %s, but must be one of sasl.enabled.mechanisms %s"
-              .formatted(sasl.ofBrokers(), sasl.mechanisms()));
-    }
-    for (String mechanism : sasl.mechanisms()) {
-      boolean scram = ScramHash.forMechanismName(mechanism) != null;
-      if (!scram && !List.of("PLAIN", "GSSAPI", "OAUTHBEARER").contains(mechanism)) {
-        throw new ConfigException(
-            "sasl.enabled.mechanisms contains the unsupported mechanism "
-                + mechanism
-                + ". Use PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, GSSAPI or OAUTHBEARER");
-      }
-      if (!scram || (logsIn && mechanism.equals(sasl.ofBrokers()))) {
-        checkJaas(listener, mechanism, sasl.jaas().get(mechanism));
-      }
-    }
-  }
-
-  private static void checkJaas(String listener, String mechanism, @Nullable String inline) {
-    String key =
-        "listener.name.%s.%s.sasl.jaas.config"
-            .formatted(listener, mechanism.toLowerCase(Locale.ROOT));
-    String file = System.getProperty(JAAS_FILE_PROPERTY);
-    if (inline != null) {
+  /**
+   * Checks that the log directories belong to the configured broker. A start does this itself, once
+   * it holds their locks.
+   */
+  static void checkBrokerId(BrokerConfig config) {
+    int id = config.settings().getInt("broker.id");
+    for (Path dir : config.logs().dirs()) {
+      String stored;
       try {
-        JaasSection.parse("KafkaServer", inline);
-      } catch (IllegalArgumentException e) {
-        throw new ConfigException("Invalid " + key + ": " + e.getMessage());
+        stored = KraftMetaProperties.read(dir).nodeId();
+      } catch (IOException offlineDirectory) {
+        continue;
       }
-    } else if (readJaas(file, listener + ".KafkaServer") == null
-        && readJaas(file, "KafkaServer") == null) {
-      throw new ConfigException(
-          "sasl.enabled.mechanisms contains %s, which has no JAAS config. Set %s, or add a KafkaServer section to the file that -D%s names"
-              .formatted(mechanism, key, JAAS_FILE_PROPERTY));
+      if (id >= 0
+          && stored != null
+          && stored.matches("\\d+")
+          && !stored.equals(Integer.toString(id))) {
+        throw new ConfigException(
+            "broker.id is %d, but %s belongs to broker %s. Set broker.id=%s, or use an empty log.dirs"
+                .formatted(id, dir, stored, stored));
+      }
+    }
+  }
+
+  private static void checkListeners(
+      Settings config, ListenerSettings listeners, boolean connectsToPeers) throws IOException {
+    for (Endpoint listener : listeners.listeners()) {
+      ListenerSecurity security = listeners.security(listener.name());
+      open(security.tls());
+      ListenerAuthCheck.accepting(listener.name(), security);
+    }
+    if (connectsToPeers) {
+      for (String name : new TreeSet<>(List.of(listeners.interBroker(), listeners.control()))) {
+        ListenerSecurity security = listeners.security(name);
+        if (listeners.listeners().isEmpty()) {
+          open(security.tls()); // A broker-only node binds no controller listener.
+        }
+        ListenerAuthCheck.connecting(config, name, security);
+      }
     }
   }
 
@@ -184,20 +181,6 @@ final class ConfigChecker {
     if (tls != null) {
       TlsContext.open(tls);
     }
-  }
-
-  private static @Nullable JaasSection readJaas(@Nullable String file, String section) {
-    try {
-      return JaasSection.read(file, section);
-    } catch (IOException e) {
-      throw new ConfigException(String.valueOf(e.getMessage()));
-    }
-  }
-
-  private static ConfigException missingSection(String key, String section) {
-    return new ConfigException(
-        "%s needs the JAAS section %s. Add it to the file that -D%s names"
-            .formatted(key, section, JAAS_FILE_PROPERTY));
   }
 
   private static void requireDirectory(String key, Path dir, boolean mayCreate) {

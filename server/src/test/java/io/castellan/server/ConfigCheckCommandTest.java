@@ -13,6 +13,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,12 +44,77 @@ class ConfigCheckCommandTest {
         "listeners=PLAINTEXT://:1,SSL://:2 ssl.keystore.location=/no/such.jks | /no/such.jks",
         "listeners=PLAINTEXT://:1,SASL_PLAINTEXT://:2 sasl.enabled.mechanisms=PLAIN | has no JAAS"
             + " config",
+        "ssl.principal.mapping.rules=RULE:x | Invalid ssl.principal.mapping.rules",
         "castellan.initial.topics=orders | orders is not in the format"
       })
   void configCheckFailsForInvalidBrokerConfig(String lines, String expected) {
     ConfigException error = assertThrows(ConfigException.class, () -> checkBroker(lines));
 
     assertTrue(String.valueOf(error.getMessage()).contains(expected), error.getMessage());
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          GSSAPI | com.sun.security.auth.module.JndiLoginModule required; | is not allowed
+          GSSAPI | M required useKeyTab=true keyTab="/no/such.keytab"; | cannot read the keytab /no/such.keytab
+          GSSAPI | M required; | sasl.kerberos.service.name is not set
+          OAUTHBEARER | M required unsecuredValidatorAllowableClockSkewMs=x; | Invalid sasl.jaas.config
+          PLAIN | M required user_a | Invalid listener.name.sasl_plaintext.plain.sasl.jaas.config
+          """)
+  void configCheckFailsForJaasConfigThatStopsBroker(
+      String mechanism, String jaas, String expected) {
+    configCheckFailsForInvalidBrokerConfig(
+        ("listeners=SASL_PLAINTEXT://:1 security.inter.broker.protocol=SASL_PLAINTEXT"
+                + " sasl.enabled.mechanisms=%1$s sasl.mechanism.inter.broker.protocol=%1$s"
+                + " listener.name.sasl_plaintext.%2$s.sasl.jaas.config=%3$s")
+            .formatted(mechanism, mechanism.toLowerCase(Locale.ROOT), jaas.replace(' ', '\t')),
+        expected);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          Server { org.example.Own required; }; | has no supported login module
+          QuorumServer { M required; }; | must define at least one user_
+          QuorumServer { M required user_a="b"; }; QuorumLearner { M required; }; | must define username
+          """)
+  void configCheckFailsForJaasFileThatStopsZooKeeper(String jaas, String expected)
+      throws IOException {
+    Files.writeString(directory.resolve("myid"), "1");
+    Path file = Files.writeString(directory.resolve("jaas.conf"), jaas);
+    Path zooCfg =
+        Files.writeString(
+            directory.resolve("zoo.cfg"),
+            ("clientPort=1 initLimit=5 syncLimit=5 server.1=a:2:3 server.2=b:2:3"
+                    + " quorum.auth.enableSasl=true quorum.auth.learnerRequireSasl=%s dataDir=%s")
+                .formatted(jaas.contains("QuorumLearner"), directory)
+                .replace(' ', '\n'));
+
+    ConfigException error =
+        assertThrows(
+            ConfigException.class,
+            () ->
+                ConfigCheckCommand.run(
+                    ServerCommandLineOptions.parse(List.of("--zoo-cfg", zooCfg.toString())),
+                    Map.of(),
+                    Map.of("java.security.auth.login.config", file.toString())));
+
+    assertTrue(String.valueOf(error.getMessage()).contains(expected), error.getMessage());
+  }
+
+  @Test
+  void configCheckFailsForDataOfAnotherBroker() throws IOException {
+    Path data = Files.createDirectory(directory.resolve("data"));
+    Files.writeString(data.resolve("meta.properties"), "version=0\nbroker.id=1\n");
+
+    assertEquals(
+        List.of("The configuration is valid"), checkBroker("listeners=PLAINTEXT://localhost:1"));
+    configCheckFailsForInvalidBrokerConfig("broker.id=5", "belongs to broker 1");
   }
 
   @Test

@@ -33,24 +33,39 @@ public final class ZkClientSaslLoginLoader {
    * @throws ConfigException with a one-line message that names the file
    */
   public static @Nullable SaslClientLogin find() {
-    if (!Boolean.parseBoolean(System.getProperty("zookeeper.sasl.client", "true"))) {
-      return null;
-    }
-    JaasSection section;
-    try {
-      section =
-          JaasSection.read(
-              System.getProperty("java.security.auth.login.config"),
-              System.getProperty("zookeeper.sasl.clientconfig", "Client"));
-    } catch (IOException e) {
-      throw new ConfigException(String.valueOf(e.getMessage()));
-    }
+    JaasSection section = section();
     if (section == null) {
       return null;
     }
-    if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
-      return kerberos(section);
+    return section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)
+        ? kerberos(section)
+        : digestMd5(section);
+  }
+
+  /** Fails as {@link #find} would, but does not log in to Kerberos. */
+  public static void check() {
+    JaasSection section = section();
+    if (section != null && section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
+      section.checkKeytab();
+    } else if (section != null) {
+      digestMd5(section);
     }
+  }
+
+  private static @Nullable JaasSection section() {
+    if (!Boolean.parseBoolean(System.getProperty("zookeeper.sasl.client", "true"))) {
+      return null;
+    }
+    try {
+      return JaasSection.read(
+          System.getProperty("java.security.auth.login.config"),
+          System.getProperty("zookeeper.sasl.clientconfig", "Client"));
+    } catch (IOException e) {
+      throw new ConfigException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private static SaslClientLogin digestMd5(JaasSection section) {
     String user = section.option("username");
     String password = section.option("password");
     if (user == null || password == null) {

@@ -70,6 +70,22 @@ public final class QuorumChannelSecurityInitializer implements ChannelSecurityIn
     return new QuorumChannelSecurityInitializer(tls, sasl, members);
   }
 
+  /** Fails for the SASL config as {@link #of} would, but does not log in to Kerberos. */
+  public static void check(ZooQuorumSasl sasl, Membership members) throws IOException {
+    if (sasl.proves() && !checkKerberos(section(sasl, sasl.learnerSection()))) {
+      login(sasl);
+    }
+    if (!checkKerberos(section(sasl, sasl.serverSection()))) {
+      serverMechanism(sasl, members).close();
+    }
+  }
+
+  /** Checks the section's keytab, and returns whether it is a Kerberos login. */
+  private static boolean checkKerberos(JaasSection section) {
+    section.checkKeytab();
+    return section.hasModule(GssapiSaslMechanism.LOGIN_MODULE);
+  }
+
   private static SaslClientLogin login(ZooQuorumSasl sasl) throws IOException {
     JaasSection section = section(sasl, sasl.learnerSection());
     if (section.hasModule(GssapiSaslMechanism.LOGIN_MODULE)) {
