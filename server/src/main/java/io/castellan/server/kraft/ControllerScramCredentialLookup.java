@@ -1,27 +1,59 @@
 package io.castellan.server.kraft;
 
-import io.castellan.server.config.kraft.KraftDataDirectoryContents;
+import io.castellan.server.auth.ScramHash;
+import io.castellan.server.config.InitialScramUsers;
+import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
 import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.Znode;
+import java.security.SecureRandom;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The SCRAM credentials that a controller listener accepts. They come from the controller's local
  * copy of the metadata, because voters must authenticate before there is a quorum. Until that copy
- * contains a cluster id, the credentials from {@code kafka-storage.sh format --add-scram} are used.
- * Thread-safe.
+ * contains a cluster id, the credentials from {@code kafka-storage.sh format --add-scram} and
+ * {@code castellan.initial.scram.users} are used. Thread-safe.
  */
 final class ControllerScramCredentialLookup {
+  private static final int ITERATIONS = 4096;
+  private static final int SALT_BYTES = 24;
+
   private final Map<String, Map<String, String>> initial;
   private volatile @Nullable Supplier<ImmutableDataTree> tree;
 
-  ControllerScramCredentialLookup(KraftDataDirectoryContents directories) {
-    this.initial = KraftStorageFileWriter.readScramCredentials(directories);
+  ControllerScramCredentialLookup(KraftConfig config) {
+    this.initial = initialCredentials(config);
+  }
+
+  /** Returns the credentials of a new cluster, by user and mechanism. */
+  static Map<String, Map<String, String>> initialCredentials(KraftConfig config) {
+    Map<String, Map<String, String>> users =
+        KraftStorageFileWriter.readScramCredentials(config.directories());
+    String listed = config.settings().originals().get(InitialScramUsers.KEY);
+    ScramHash hash =
+        ScramHash.forMechanismName(config.settings().getText("sasl.mechanism.controller.protocol"));
+    if (listed != null && hash != null) {
+      InitialScramUsers.parse(listed)
+          .forEach(
+              (user, password) ->
+                  users
+                      .computeIfAbsent(user, name -> new TreeMap<>())
+                      .putIfAbsent(hash.mechanism(), credential(hash, password)));
+    }
+    return users;
+  }
+
+  private static String credential(ScramHash hash, String password) {
+    byte[] salt = new byte[SALT_BYTES];
+    new SecureRandom().nextBytes(salt);
+    return hash.credential(salt, hash.saltedPassword(password, salt, ITERATIONS), ITERATIONS)
+        .text();
   }
 
   void setTreeSource(Supplier<ImmutableDataTree> source) {

@@ -57,7 +57,7 @@ public final class MetadataQuorum implements AutoCloseable {
   private MetadataQuorum(KraftConfig config) throws IOException {
     this.config = config;
     this.identity = KraftClusterIdentity.of(config);
-    this.scramUsers = new ControllerScramCredentialLookup(config.directories());
+    this.scramUsers = new ControllerScramCredentialLookup(config);
     this.security =
         new ControllerListenerSecurityBuilder(
             config.node().listeners(), scramUsers::configOf, codecs);

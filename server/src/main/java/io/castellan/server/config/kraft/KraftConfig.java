@@ -13,8 +13,10 @@ import io.castellan.server.config.ZooCfg;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * @param voters the controllers sorted by id; empty on a broker-only node that has only {@code
  *     controller.quorum.bootstrap.servers}
  * @param clusterId the configured or stored cluster id, or null if the controllers decide it
- * @param authorizer the authorizer config, or null if all requests are allowed
+ * @param authorizer the authorizer config of the controller listeners, or null if all requests are
+ *     allowed
  * @param zooKeeper the embedded ZooKeeper member, or null on a broker-only node
  * @param broker the broker, or null on a controller-only node
  * @param report the warnings to log at startup
@@ -40,6 +43,7 @@ public record KraftConfig(
     @Nullable BrokerConfig broker,
     KeyReport report) {
   private static final String CLUSTER_ID_VARIABLE = "CLUSTER_ID";
+  private static final String ANONYMOUS = "User:ANONYMOUS";
 
   /**
    * Parses the entries of a KRaft-style server.properties, ignoring the {@code CLUSTER_ID}
@@ -70,7 +74,7 @@ public record KraftConfig(
             directories,
             voters,
             clusterId(settings, environment, directories),
-            broker.authorizer(),
+            controllerAuthorizer(node, broker.authorizer()),
             node.isController()
                 ? translator.zooKeeper(directories.ensembleDir(), broker.zooKeeper())
                 : null,
@@ -86,6 +90,29 @@ public record KraftConfig(
               + " create a new cluster, empty all of the node's directories");
     }
     return config;
+  }
+
+  /**
+   * Admits anonymous nodes if {@code allow.everyone.if.no.acl.found} is set and no controller
+   * listener authenticates. All connections then have one principal, so no ACL could keep a
+   * stranger out and let the nodes in.
+   */
+  private static @Nullable AuthorizerSettings controllerAuthorizer(
+      KraftProperties node, @Nullable AuthorizerSettings authorizer) {
+    if (authorizer == null
+        || !authorizer.allowsWithoutRules()
+        || !node.listeners().security().values().stream().allMatch(KraftConfig::isAnonymous)) {
+      return authorizer;
+    }
+    Set<String> superUsers = new HashSet<>(authorizer.superUsers());
+    superUsers.add(ANONYMOUS);
+    return new AuthorizerSettings(Set.copyOf(superUsers), true);
+  }
+
+  private static boolean isAnonymous(ListenerSecurity security) {
+    TlsSettings tls = security.tls();
+    return security.sasl() == null
+        && (tls == null || tls.clientCertificates() == TlsSettings.ClientCertificates.NONE);
   }
 
   private static List<QuorumVoter> voters(
@@ -157,6 +184,8 @@ public record KraftConfig(
       source = CLUSTER_ID_VARIABLE;
       configured = environment.getOrDefault(source, "").trim();
     }
+    // Compose's list syntax, as in - CLUSTER_ID="id", makes the quotes part of the value.
+    configured = configured.replaceFirst("^([\"'])(.+)\\1$", "$2");
     String stored = directories.clusterId();
     if (configured.isEmpty()) {
       return stored;
@@ -175,19 +204,15 @@ public record KraftConfig(
     String listener = node.listeners().names().get(0);
     ListenerSecurity security = node.listeners().asListenerSettings().security(listener);
     ListenerSecurity.Sasl sasl = security.sasl();
-    TlsSettings tls = security.tls();
     if (sasl != null && !sasl.mechanisms().contains(sasl.ofBrokers())) {
       throw new ConfigException(
           "sasl.mechanism.controller.protocol is %s, but listener %s enables only %s. Set it to one of these"
               .formatted(sasl.ofBrokers(), listener, sasl.mechanisms()));
     }
-    boolean anonymous =
-        sasl == null
-            && (tls == null || tls.clientCertificates() == TlsSettings.ClientCertificates.NONE);
     if (node.isController()
-        && anonymous
+        && isAnonymous(security)
         && authorizer != null
-        && !authorizer.superUsers().contains("User:ANONYMOUS")) {
+        && !authorizer.superUsers().contains(ANONYMOUS)) {
       throw new ConfigException(
           "authorizer.class.name is set, so the controllers must be super users, but listener "
               + listener
