@@ -43,7 +43,7 @@ final class EnvVarConfigLoader {
     this.variables = ServerConfigFromEnvVars.read(environment, overrides, systemProperties, root);
     variables.setup().installJaas();
     try {
-      this.config = validate(environment);
+      this.config = validateWithFallbacks(environment);
     } catch (ConfigException e) {
       throw new ConfigException(variables.withVariableNames(String.valueOf(e.getMessage())));
     }
@@ -64,6 +64,25 @@ final class EnvVarConfigLoader {
       // Escape the error message, because it may quote a config value that contains line breaks.
       throw new ConfigException(LogMessageEscaper.escape(String.valueOf(e.getMessage())));
     }
+  }
+
+  private ServerConfig validateWithFallbacks(Map<String, String> environment) {
+    try {
+      return validate(environment);
+    } catch (ConfigException first) {
+      if (!isAboutStore(first) || !variables.useStoreFallbacks()) {
+        throw first;
+      }
+      try {
+        return validate(environment);
+      } catch (ConfigException second) {
+        throw isAboutStore(second) ? first : second;
+      }
+    }
+  }
+
+  private static boolean isAboutStore(ConfigException e) {
+    return String.valueOf(e.getMessage()).matches("(?is).*(key|trust) ?store.*");
   }
 
   private ServerConfig validate(Map<String, String> environment) {

@@ -12,8 +12,10 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.FakeContainer;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyStore;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -21,6 +23,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import javax.security.auth.login.Configuration;
@@ -208,6 +211,79 @@ class StartupFromEnvVarsTest {
     } finally {
       client.close();
     }
+  }
+
+  @Test
+  void bitnamiBrokerJoinsControllerWithScram() throws Exception {
+    String common =
+        """
+        KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=1@localhost:$OTHER
+        KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT
+        KAFKA_CFG_SASL_MECHANISM_CONTROLLER_PROTOCOL=SCRAM-SHA-512
+        KAFKA_CONTROLLER_PASSWORD=secret
+        """;
+
+    startControllerAndBroker(common);
+  }
+
+  @Test
+  void anonymousBrokerJoinsControllerThatAllowsEveryone() throws Exception {
+    startControllerAndBroker(
+        """
+        CLUSTER_ID="quoted"
+        KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=1@localhost:$OTHER
+        KAFKA_CFG_AUTHORIZER_CLASS_NAME=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+        KAFKA_CFG_ALLOW_EVERYONE_IF_NO_ACL_FOUND=true
+        """);
+  }
+
+  private void startControllerAndBroker(String common) throws Exception {
+    start(
+        container("controller"),
+        common
+            + "KAFKA_CFG_NODE_ID=1\nKAFKA_CFG_PROCESS_ROLES=controller\n"
+            + "KAFKA_CFG_LISTENERS=CONTROLLER://localhost:$OTHER");
+    start(
+        container("broker"),
+        common
+            + "KAFKA_CFG_NODE_ID=2\nKAFKA_CFG_PROCESS_ROLES=broker\n"
+            + "KAFKA_CFG_LISTENERS=PLAINTEXT://localhost:$CLIENT");
+    try (Admin admin = Admin.create(clientConfig(Map.of()))) {
+      assertEquals(2, admin.describeCluster().nodes().get().iterator().next().id());
+    }
+  }
+
+  /** The store's password has two backslashes in the first case, and one in the second. */
+  @ParameterizedTest
+  @CsvSource({"pass\\\\word", "pass\\word"})
+  void keyStoreOpensWithLiteralOrEscapedPassword(String password) throws Exception {
+    Path file = TestKeyStoreGenerator.make(directory.resolve("a.p12"), "CN=a", "dns:localhost");
+    char[] old = TestKeyStoreGenerator.PASSWORD.toCharArray();
+    KeyStore store = KeyStore.getInstance(file.toFile(), old);
+    String alias = store.aliases().nextElement();
+    store.setKeyEntry(
+        alias, store.getKey(alias, old), password.toCharArray(), store.getCertificateChain(alias));
+    try (OutputStream out = Files.newOutputStream(file)) {
+      store.store(out, password.toCharArray());
+    }
+    Map<String, String> environment =
+        variables(
+            "KAFKA_LISTENERS=PLAINTEXT://:1,SSL://:2\nKAFKA_SSL_KEYSTORE_PASSWORD=pass\\\\word\n"
+                + "KAFKA_SSL_KEYSTORE_LOCATION="
+                + file);
+    FakeContainer container = container("kafka");
+
+    ServerConfig config =
+        new EnvVarConfigLoader(
+                List.of(), environment, container.systemProperties(), container.root())
+            .config();
+
+    assertEquals(
+        password,
+        Objects.requireNonNull(config.broker())
+            .settings()
+            .originals()
+            .get("ssl.keystore.password"));
   }
 
   @ParameterizedTest

@@ -46,6 +46,20 @@ final class BrokerEnvVarTranslator {
           "MAX_MESSAGE_BYTES", "message.max.bytes",
           "ZOOKEEPER_CONNECT_TIMEOUT_MS", "zookeeper.connection.timeout.ms");
 
+  /**
+   * The names for which Bitnami's image prefers {@code KAFKA_NAME} to {@code KAFKA_CFG_NAME}. For
+   * all others it reads only the latter.
+   */
+  private static final Pattern BITNAMI_SHORT_NAMES =
+      Pattern.compile(
+          "(ADVERTISED_)?LISTENERS|LISTENER_SECURITY_PROTOCOL_MAP|INTER_BROKER_LISTENER_NAME"
+              + "|(BROKER|NODE)_ID|CONTROLLER_QUORUM_VOTERS|PROCESS_ROLES|MESSAGE_MAX_BYTES"
+              + "|(DEFAULT|OFFSETS_TOPIC)_REPLICATION_FACTOR|(DELETE_TOPIC|AUTO_CREATE_TOPICS)_ENABLE"
+              + "|LOG_(DIRS|FLUSH_INTERVAL_.+|MESSAGE_FORMAT_VERSION|RETENTION_(BYTES|HOURS)|SEGMENT_BYTES)"
+              + "|NUM_((IO|NETWORK)_THREADS|PARTITIONS|RECOVERY_THREADS_PER_DATA_DIR)|SOCKET_.+_BYTES"
+              + "|SSL_ENDPOINT_IDENTIFICATION_ALGORITHM|ZOOKEEPER_CONNECT(ION_TIMEOUT_MS)?"
+              + "|TRANSACTION_STATE_LOG_(MIN_ISR|REPLICATION_FACTOR)");
+
   private static final Pattern KEYS_OUTSIDE_TABLE =
       Pattern.compile(
           "cluster\\.id|super\\.users|allow\\.everyone\\.if\\.no\\.acl\\.found"
@@ -123,10 +137,29 @@ final class BrokerEnvVarTranslator {
     }
     String value = variables.get(name);
     if (value != null) {
-      config.set(key, withoutPropertiesEscapes(key, value), name);
+      if (!isShadowed(name, value)) {
+        config.set(key, PropertiesEscapes.resolve(key, value), name);
+      }
+      if (value.contains("\\") && key.matches("password\\.encoder.*secret|delegation.*\\.key")) {
+        variables.warn(
+            name
+                + ": a backslash is part of this secret, but the original image reads it as an"
+                + " escape. To share the secret with such a broker, write it without escapes");
+      }
     } else if (key.endsWith("endpoint.identification.algorithm")) {
       config.set(key, "", name); // An empty value turns host name verification off.
     }
+  }
+
+  /** Returns whether Bitnami's image would take the key from its other variable, and warns. */
+  private boolean isShadowed(String name, String value) {
+    String rest = withoutPrefix(name);
+    String winner = (BITNAMI_SHORT_NAMES.matcher(rest).matches() ? "KAFKA_" : "KAFKA_CFG_") + rest;
+    if (winner.equals(name) || value.equals(variables.get(winner, value))) {
+      return false;
+    }
+    variables.warn(name + ": ignored, because " + winner + " has another value");
+    return true;
   }
 
   private static boolean isBrokerKey(String key) {
@@ -160,20 +193,6 @@ final class BrokerEnvVarTranslator {
   }
 
   /**
-   * Resolves the properties-file escapes that compose files use: line continuations in JAAS configs
-   * and PEM text, and {@code \n} in PEM text. They occur because other Kafka images copy values
-   * into a properties file. All other backslashes are kept.
-   */
-  private static String withoutPropertiesEscapes(String key, String value) {
-    boolean pem = value.startsWith("-----BEGIN");
-    if (!pem && !key.endsWith("sasl.jaas.config")) {
-      return value;
-    }
-    String joined = value.replaceAll("\\\\\\r?\\n[ \\t]*", "");
-    return pem ? joined.replace("\\n", "\n") : joined;
-  }
-
-  /**
    * Returns whether the variables describe a KRaft node. Bitnami's 3.4 images used KRaft by
    * default, so their compose files may set a controller listener or voters without process.roles.
    */
@@ -181,8 +200,7 @@ final class BrokerEnvVarTranslator {
     String flag = "KAFKA_ENABLE_KRAFT";
     boolean allowed = variables.flag(flag, true);
     if (!allowed && config.has("process.roles")) {
-      throw new ConfigException(
-          flag + " is off, but " + config.source("process.roles") + " is set. Remove one of them");
+      variables.warn(flag + ": ignored, because " + config.source("process.roles") + " is set");
     }
     addInitialControllers("KAFKA_INITIAL_CONTROLLERS", variables.get("KAFKA_INITIAL_CONTROLLERS"));
     addFormatOptions();
@@ -323,14 +341,19 @@ final class BrokerEnvVarTranslator {
       separators.codePoints().forEach(c -> regex.add(Pattern.quote(Character.toString(c))));
     }
     // Split the list into topics, but not at the comma in the cleanup policy "compact,delete".
-    String topics =
-        String.join(
-            " ",
-            EnvironmentVariables.split(
-                text, "(?!,(?:compact|delete)(?![\\w.:-]))(?:" + regex + ")"));
-    if (!topics.isEmpty()) {
-      StartupTopicSpec.parseAll(CREATE_TOPICS, topics);
-      config.set(StartupTopicSpec.KEY, topics, CREATE_TOPICS);
+    StringJoiner topics = new StringJoiner(" ");
+    for (String topic :
+        EnvironmentVariables.split(text, "(?!,(?:compact|delete)(?![\\w.:-]))(?:" + regex + ")")) {
+      try {
+        StartupTopicSpec.parseAll(CREATE_TOPICS, topic);
+        topics.add(topic);
+      } catch (ConfigException e) {
+        // The original image creates the topics beside a running broker, which a bad entry spares.
+        variables.warn(e.getMessage() + ". The entry is ignored");
+      }
+    }
+    if (topics.length() > 0) {
+      config.set(StartupTopicSpec.KEY, topics.toString(), CREATE_TOPICS);
     }
   }
 

@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BrokerSaslEnvVarTranslator {
   private static final String PLAIN = "PLAIN";
+  private static final String DEFAULT_USER = "user";
+  private static final String CONTROLLER_USER = "controller_user";
   private static final String MECHANISMS = "sasl.enabled.mechanisms";
   private static final String INTER_BROKER_MECHANISM = "sasl.mechanism.inter.broker.protocol";
   private static final String CONTROLLER_MECHANISM = "sasl.mechanism.controller.protocol";
@@ -34,8 +36,15 @@ final class BrokerSaslEnvVarTranslator {
     this.variables = variables;
     this.config = config;
     this.setup = setup;
-    this.usersName = variables.firstSet("KAFKA_CLIENT_USERS", "KAFKA_BROKER_USER");
-    this.passwordsName = variables.firstSet("KAFKA_CLIENT_PASSWORDS", "KAFKA_BROKER_PASSWORD");
+    this.passwordsName =
+        variables.firstSet(
+            "KAFKA_CLIENT_PASSWORDS", "KAFKA_BROKER_PASSWORD", "KAFKA_CLIENT_PASSWORD");
+    this.usersName =
+        variables.firstSet(
+            "KAFKA_CLIENT_USERS",
+            passwordsName.equals("KAFKA_CLIENT_PASSWORD")
+                ? "KAFKA_CLIENT_USER"
+                : "KAFKA_BROKER_USER");
   }
 
   void apply(DockerVolumePathFinder volumes) {
@@ -46,18 +55,22 @@ final class BrokerSaslEnvVarTranslator {
       setup.addSystemProperty(EnvironmentDrivenServerSetup.JAAS_FILE_PROPERTY, jaasFile.toString());
     }
     addZooKeeperLogin();
-    Map<String, String> clients =
-        SaslUserPassword.readAll(variables, usersName, passwordsName, "user");
-    List<String> listeners = ConfiguredListeners.of(config).withSasl();
-    if (listeners.isEmpty() && !clients.isEmpty()) {
-      throw new ConfigException(
-          usersName
-              + " has no effect, because no listener uses SASL. Map a listener to SASL_PLAINTEXT or"
-              + " SASL_SSL in KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP, or remove the users");
-    }
     List<String> controllers =
         EnvironmentVariables.split(
             config.get("controller.listener.names").toUpperCase(Locale.ROOT), ",");
+    // A broker-only node logs in to the controllers' listener without binding it.
+    boolean connects = config.has("process.roles") && !controllers.isEmpty();
+    List<String> listeners =
+        ConfiguredListeners.of(config, connects ? controllers.subList(0, 1) : List.of()).withSasl();
+    Map<String, String> clients = Map.of();
+    if (!listeners.isEmpty()) {
+      clients = SaslUserPassword.readAll(variables, usersName, passwordsName, DEFAULT_USER);
+    } else if (variables.isSet(usersName) || variables.isSet(passwordsName)) {
+      variables.warn(
+          usersName
+              + ": ignored, because no listener uses SASL, so clients need no password. Map a listener"
+              + " to SASL_PLAINTEXT or SASL_SSL in KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP");
+    }
     for (String listener : listeners) {
       config.setDefault(MECHANISMS, "PLAIN,SCRAM-SHA-256,SCRAM-SHA-512");
       if (controllers.contains(listener)) {
@@ -73,18 +86,28 @@ final class BrokerSaslEnvVarTranslator {
         Pattern.compile("KAFKA_(INTER_BROKER|CONTROLLER)_(USER|PASSWORD)"),
         "that listener does not use SASL");
     variables.ignore(
+        Pattern.compile("KAFKA_(KRAFT|ZOOKEEPER)_BOOTSTRAP_SCRAM_USERS"),
+        "the users of a SCRAM listener are always stored");
+    variables.ignore(
         Pattern.compile("KAFKA_CLIENT_(LISTENER(_NAME)?|SASL_MECHANISM)"),
         "Castellan writes no producer.properties or consumer.properties");
   }
 
   private void addZooKeeperLogin() {
+    boolean required = BrokerTlsEnvVarTranslator.zooKeeperProtocol(variables).startsWith("SASL");
+    if (!required
+        && variables.isSet("KAFKA_ZOOKEEPER_USER") != variables.isSet("KAFKA_ZOOKEEPER_PASSWORD")) {
+      variables.ignore(
+          Pattern.compile("KAFKA_ZOOKEEPER_(USER|PASSWORD)"),
+          "a login needs a user and a password");
+      return;
+    }
     // Log in to ZooKeeper whenever KAFKA_ZOOKEEPER_USER is set, even if KAFKA_ZOOKEEPER_PROTOCOL is
     // not SASL, as older Bitnami images did.
     SaslUserPassword login =
         SaslUserPassword.read(variables, "KAFKA_ZOOKEEPER_USER", "KAFKA_ZOOKEEPER_PASSWORD", null);
     if (login == null) {
-      if (BrokerTlsEnvVarTranslator.zooKeeperProtocol(variables).startsWith("SASL")
-          && !setup.hasJaasFile()) {
+      if (required && !setup.hasJaasFile()) {
         throw new ConfigException(
             "KAFKA_ZOOKEEPER_PROTOCOL uses SASL, but there is no user. Set KAFKA_ZOOKEEPER_USER and"
                 + " KAFKA_ZOOKEEPER_PASSWORD");
@@ -99,20 +122,21 @@ final class BrokerSaslEnvVarTranslator {
 
   private void addControllerListener(String listener) {
     String name = "KAFKA_CONTROLLER_USER";
-    SaslUserPassword login =
-        SaslUserPassword.read(variables, name, "KAFKA_CONTROLLER_PASSWORD", "controller_user");
+    String passwordName = "KAFKA_CONTROLLER_PASSWORD";
     config.setDefault(CONTROLLER_MECHANISM, PLAIN);
     String mechanism = config.get(CONTROLLER_MECHANISM);
-    if (login != null && !mechanism.equals(PLAIN)) {
-      throw new ConfigException(
-          "%s is %s, but %s can define only a PLAIN user, because the controllers must log in before they can store credentials. Use PLAIN"
-              .formatted(config.source(CONTROLLER_MECHANISM), mechanism, name));
-    }
     config.setDefault(ConfiguredListeners.keyPrefix(listener) + MECHANISMS, mechanism);
+    SaslUserPassword login = SaslUserPassword.read(variables, name, passwordName, CONTROLLER_USER);
+    if (login == null && needsUsers(listener, mechanism)) {
+      login =
+          new SaslUserPassword(
+              CONTROLLER_USER, SaslUserPassword.defaultPassword(variables, passwordName));
+    }
     if (login != null) {
       addJaas(listener, mechanism, login, Map.of(login.user(), login.password()), name);
-    } else if (!hasOwnJaas(listener, mechanism)) {
-      throw noPassword("KAFKA_CONTROLLER_PASSWORD", listener);
+      if (mechanism.startsWith("SCRAM")) {
+        scramUsers.put(login.user(), login.password());
+      }
     }
   }
 
@@ -122,26 +146,36 @@ final class BrokerSaslEnvVarTranslator {
         EnvironmentVariables.split(config.get(config.has(ownKey) ? ownKey : MECHANISMS), ",");
     Map<String, String> users = new LinkedHashMap<>(clients);
     SaslUserPassword login = null;
-    if (listener.equalsIgnoreCase(interBrokerListener()) && !mechanisms.isEmpty()) {
+    boolean interBroker = listener.equalsIgnoreCase(interBrokerListener()) && !mechanisms.isEmpty();
+    if (interBroker) {
       config.setDefault(INTER_BROKER_MECHANISM, mechanisms.get(0));
       login = interBrokerLogin(clients);
       if (login != null) {
         users.put(login.user(), login.password());
       }
     }
+    if (users.isEmpty()
+        && ((mechanisms.contains(PLAIN) && needsUsers(listener, PLAIN))
+            || (interBroker && needsUsers(listener, config.get(INTER_BROKER_MECHANISM))))) {
+      users.put(DEFAULT_USER, SaslUserPassword.defaultPassword(variables, passwordsName));
+      login = interBroker ? SaslUserPassword.first(users) : null;
+    }
+    if (users.isEmpty()) {
+      return;
+    }
     for (String mechanism : mechanisms) {
-      if (!users.isEmpty()) {
-        addJaas(
-            listener,
-            mechanism,
-            login,
-            users,
-            clients.isEmpty() ? "KAFKA_INTER_BROKER_USER" : usersName);
-        if (mechanism.startsWith("SCRAM")) {
-          scramUsers.putAll(users);
+      addJaas(
+          listener,
+          mechanism,
+          login,
+          users,
+          clients.isEmpty() ? "KAFKA_INTER_BROKER_USER" : usersName);
+      if (mechanism.startsWith("SCRAM")) {
+        clients.forEach(scramUsers::putIfAbsent);
+        users.forEach(scramUsers::putIfAbsent);
+        if (login != null && mechanism.equals(config.get(INTER_BROKER_MECHANISM))) {
+          scramUsers.put(login.user(), login.password());
         }
-      } else if (mechanism.equals(PLAIN) && !hasOwnJaas(listener, mechanism)) {
-        throw noPassword(passwordsName, listener);
       }
     }
   }
@@ -158,16 +192,21 @@ final class BrokerSaslEnvVarTranslator {
   private @Nullable SaslUserPassword interBrokerLogin(Map<String, String> clients) {
     SaslUserPassword login =
         SaslUserPassword.read(
-            variables, "KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "user");
+            variables, "KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", DEFAULT_USER);
     if (login == null) {
       return clients.isEmpty() ? null : SaslUserPassword.first(clients);
     }
     if (!clients.getOrDefault(login.user(), login.password()).equals(login.password())) {
-      throw new ConfigException(
-          "KAFKA_INTER_BROKER_PASSWORD and %s give the user %s different passwords. Use the same password, or another KAFKA_INTER_BROKER_USER"
+      variables.warn(
+          "KAFKA_INTER_BROKER_PASSWORD and %s give the user %s different passwords, and the brokers' wins where they log in. Use the same password, or another KAFKA_INTER_BROKER_USER"
               .formatted(passwordsName, login.user()));
     }
     return login;
+  }
+
+  private boolean needsUsers(String listener, String mechanism) {
+    return (mechanism.equals(PLAIN) || mechanism.startsWith("SCRAM"))
+        && !hasOwnJaas(listener, mechanism);
   }
 
   private boolean hasOwnJaas(String listener, String mechanism) {
@@ -211,13 +250,5 @@ final class BrokerSaslEnvVarTranslator {
   private static void appendOption(StringBuilder jaas, String name, String value) {
     String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"");
     jaas.append(' ').append(name).append("=\"").append(escaped).append('"');
-  }
-
-  private static ConfigException noPassword(String variable, String listener) {
-    return new ConfigException(
-        variable
-            + " is not set, but listener "
-            + listener
-            + " uses SASL. Set it; Castellan has no default password");
   }
 }

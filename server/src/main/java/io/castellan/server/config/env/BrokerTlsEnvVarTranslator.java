@@ -1,6 +1,7 @@
 package io.castellan.server.config.env;
 
 import io.castellan.server.config.ConfigException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
@@ -70,18 +71,43 @@ final class BrokerTlsEnvVarTranslator {
     for (String part : List.of("keystore", "truststore", "key")) {
       String prefix = "KAFKA_SSL_" + part.toUpperCase(Locale.ROOT);
       String store = part.equals("key") ? null : variables.get(prefix + "_FILENAME");
+      if (part.equals("truststore") && store != null && isIdleTrustStore(secret(store))) {
+        variables.get(prefix + "_CREDENTIALS");
+        variables.warn(prefix + "_FILENAME: ignored, because " + secret(store) + " does not exist");
+        continue;
+      }
       if (store != null) {
-        config.derive("ssl." + part + ".location", secret(store).toString(), prefix + "_FILENAME");
+        addStoreKey("ssl." + part + ".location", secret(store).toString(), prefix + "_FILENAME");
       }
       String name = prefix + "_CREDENTIALS";
+      String key = "ssl." + part + ".password";
       String passwordFile = variables.get(name);
-      if (passwordFile != null) {
-        config.derive(
-            "ssl." + part + ".password",
-            EnvironmentVariables.readFile(name, secret(passwordFile)),
-            name);
+      if (passwordFile == null) {
+        continue;
+      }
+      boolean needed =
+          !config.has(key) && (!part.equals("truststore") || config.has("ssl.truststore.location"));
+      if (needed || Files.exists(secret(passwordFile))) {
+        addStoreKey(key, EnvironmentVariables.readFile(name, secret(passwordFile)), name);
+      } else {
+        variables.warn(name + ": ignored, because it names no file in " + SECRETS_DIR);
       }
     }
+  }
+
+  /** The original images look at the trust store only if clients are asked for certificates. */
+  private boolean isIdleTrustStore(Path file) {
+    return !Files.exists(file)
+        && config.values().entrySet().stream()
+            .noneMatch(
+                entry ->
+                    entry.getKey().endsWith("ssl.client.auth")
+                        && !entry.getValue().equalsIgnoreCase("none"));
+  }
+
+  private void addStoreKey(String key, String value, String variable) {
+    config.derive(key, value, variable);
+    config.setFallback(key, value, variable);
   }
 
   private Path secret(String fileName) {

@@ -4,6 +4,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The names, protocols and ports of the broker's listeners, parsed for use in translating
@@ -15,11 +16,16 @@ import java.util.Map;
  */
 record ConfiguredListeners(Map<String, String> protocols, List<String> endpoints) {
   static ConfiguredListeners of(OriginTrackedProperties config) {
+    return of(config, List.of());
+  }
+
+  /** Also looks up the protocols of some listeners that this node need not bind. */
+  static ConfiguredListeners of(OriginTrackedProperties config, List<String> others) {
     String key = config.has("listeners") ? "listeners" : "advertised.listeners";
     List<String> endpoints =
         EnvironmentVariables.split(config.get(key).toUpperCase(Locale.ROOT), ",");
     Map<String, String> protocols = new LinkedHashMap<>();
-    for (String endpoint : endpoints) {
+    for (String endpoint : Stream.concat(endpoints.stream(), others.stream()).toList()) {
       String name = endpoint.split(":", -1)[0];
       protocols.put(name, name.matches("SSL|SASL_SSL|SASL_PLAINTEXT") ? name : "PLAINTEXT");
     }

@@ -1,5 +1,6 @@
 package io.castellan.server.config.env;
 
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
 import java.util.HashMap;
@@ -22,6 +23,7 @@ public final class EnvironmentDrivenServerSetup {
   private final Map<String, String> systemProperties;
   private final Map<String, AppConfigurationEntry> jaasSections = new HashMap<>();
   private final Map<Path, String> files = new TreeMap<>();
+  private boolean jaasFileDropped;
 
   EnvironmentDrivenServerSetup(Map<String, String> systemProperties) {
     this.systemProperties = new TreeMap<>(systemProperties);
@@ -51,7 +53,12 @@ public final class EnvironmentDrivenServerSetup {
     String file = systemProperties.get(JAAS_FILE_PROPERTY);
     if (file != null) {
       System.setProperty(JAAS_FILE_PROPERTY, file);
-    } else if (!jaasSections.isEmpty()) {
+      return;
+    }
+    if (jaasFileDropped) {
+      System.clearProperty(JAAS_FILE_PROPERTY);
+    }
+    if (!jaasSections.isEmpty()) {
       Configuration.setConfiguration(
           new Configuration() {
             @Override
@@ -65,6 +72,18 @@ public final class EnvironmentDrivenServerSetup {
 
   boolean hasJaasFile() {
     return systemProperties.containsKey(JAAS_FILE_PROPERTY);
+  }
+
+  /** Returns whether the JAAS file is a path, not a URL, at which there is nothing. */
+  boolean isJaasFileMissing() {
+    String file = systemProperties.getOrDefault(JAAS_FILE_PROPERTY, "").replaceFirst("^=", "");
+    return !file.isEmpty() && !file.contains(":") && Files.notExists(Path.of(file));
+  }
+
+  /** Stops using the JAAS file, and returns its name. */
+  String dropJaasFile() {
+    jaasFileDropped = true;
+    return String.valueOf(systemProperties.remove(JAAS_FILE_PROPERTY));
   }
 
   void addSystemProperty(String name, String value) {

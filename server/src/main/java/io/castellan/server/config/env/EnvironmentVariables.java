@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -67,19 +68,10 @@ final class EnvironmentVariables {
           "SSL|TLS|SASL|AUTH|_ACLS?(_|$)|PASSWORD|SECUR|JAAS|KEYSTORE|TRUSTSTORE|KERBEROS|SUPER"
               + "|CERTIFICATE|_USERS");
 
-  /**
-   * Variables that look like security settings but are safe to ignore. Some are common in compose
-   * files although the original images ignore them too. The rest configure Confluent components
-   * that Castellan does not run.
-   */
-  private static final Pattern SECURITY_NAME_WITHOUT_EFFECT =
-      Pattern.compile(
-          "(KAFKA_)?CONFLUENT_.*|KAFKA_(CFG_)?(SECURITY_PROTOCOL|SASL_MECHANISM)"
-              + "|ZOOKEEPER_REQUIRE_CLIENT_AUTH_SCHEME|ZOOKEEPER_JAAS_LOGIN_RENEW");
-
   private final Map<String, String> values = new TreeMap<>();
+  private final Map<String, ConfigException> unreadable = new TreeMap<>();
   private final Set<String> used = new HashSet<>();
-  private final List<String> warnings = new ArrayList<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
 
   EnvironmentVariables(Map<String, String> environment) {
     Map<String, String> files = new TreeMap<>();
@@ -95,7 +87,14 @@ final class EnvironmentVariables {
           if (NOT_CONFIG.matcher(target).matches()) {
             throw new ConfigException(name + " is not supported. Set " + target + " itself");
           }
-          values.put(target, readFile(name, Path.of(file.trim())));
+          Path path = Path.of(file.trim());
+          try {
+            values.put(target, readFile(name, path));
+          } catch (ConfigException e) {
+            // An error only if the variable is used: the name may mean nothing to the image.
+            values.put(target, file);
+            unreadable.put(target, e);
+          }
         });
   }
 
@@ -185,6 +184,10 @@ final class EnvironmentVariables {
    */
   @Nullable String raw(String name) {
     used.add(name);
+    ConfigException failure = unreadable.get(name);
+    if (failure != null) {
+      throw failure;
+    }
     return isSet(name) ? values.get(name) : null;
   }
 
@@ -263,22 +266,20 @@ final class EnvironmentVariables {
   }
 
   /**
-   * Returns all warnings, including one that lists the unrecognized variables.
-   *
-   * @throws ConfigException if an unrecognized variable looks like a security setting. Ignoring it
-   *     could leave the server less protected than the operator believes
+   * Returns all warnings, including those about unrecognized variables. The original images ignore
+   * these too. One that looks like a security setting gets its own warning, because the server may
+   * be less protected than the operator believes.
    */
   List<String> finish() {
-    List<String> unknown = unread("").stream().filter(this::isSet).toList();
-    for (String name : unknown) {
-      boolean switchedOff = name.matches(".*_ENABLED?") && get(name, "").matches("(?i)false|no");
-      if (SECURITY_NAME.matcher(name).find()
-          && !switchedOff
-          && !SECURITY_NAME_WITHOUT_EFFECT.matcher(name).matches()) {
-        throw new ConfigException(
+    List<String> unknown = new ArrayList<>();
+    for (String name : unread("").stream().filter(this::isSet).toList()) {
+      if (SECURITY_NAME.matcher(name).find() && !name.contains("CONFLUENT_")) {
+        warn(
             name
-                + " looks like a security setting, but it is not one that Castellan knows, so it"
-                + " would have no effect. Correct its name or remove it");
+                + ": ignored. It looks like a security setting, but there is none of this name, so"
+                + " it protects nothing. Correct its name or remove it");
+      } else {
+        unknown.add(name);
       }
     }
     if (!unknown.isEmpty()) {

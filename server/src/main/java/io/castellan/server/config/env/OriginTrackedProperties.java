@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The config of one server, with the environment variable that set each key, so that logs and
- * errors can name that variable. Values are never written to a properties file, so a line break in
- * a value cannot inject another key.
+ * errors can name that variable. Values are not parsed as lines of a file, so a line break in a
+ * value cannot inject another key.
  */
 public final class OriginTrackedProperties {
   private static final String DEFAULT = "default";
@@ -41,6 +41,7 @@ public final class OriginTrackedProperties {
 
   private final ConfigTable table;
   private final Map<String, Entry> entries = new TreeMap<>();
+  private final Map<String, Entry> fallbacks = new TreeMap<>();
 
   OriginTrackedProperties(ConfigTable table) {
     this.table = table;
@@ -77,6 +78,32 @@ public final class OriginTrackedProperties {
     if (value != null) {
       entries.putIfAbsent(key, new Entry(value, source, Precedence.DEFAULT));
     }
+  }
+
+  /** Records what the original image would give a key store's key instead of its current value. */
+  void setFallback(String key, String value, String source) {
+    fallbacks.put(key, new Entry(value, source, Precedence.VARIABLE));
+  }
+
+  /**
+   * Switches the key stores to the locations and passwords that the original image would use. Only
+   * opening a store shows which reading is meant.
+   *
+   * @return whether any value has changed
+   */
+  public boolean useStoreFallbacks() {
+    Map<String, String> before = values();
+    entries.replaceAll(
+        (key, entry) -> {
+          if (entry.precedence == Precedence.COMMAND_LINE) {
+            return entry;
+          }
+          Entry other = fallbacks.getOrDefault(key, entry);
+          return other.precedence != Precedence.FILE && key.matches(".*ssl\\..*\\.password")
+              ? new Entry(PropertiesEscapes.unescape(other.value), other.source, other.precedence)
+              : other;
+        });
+    return !before.equals(values());
   }
 
   void setDefault(String key, String value) {
@@ -139,6 +166,18 @@ public final class OriginTrackedProperties {
     Map<String, String> values = new TreeMap<>();
     entries.forEach((key, entry) -> values.put(key, entry.value));
     return values;
+  }
+
+  /** Returns the config, including secrets, as the ASCII text of a properties file. */
+  public String toPropertiesText() {
+    StringBuilder text = new StringBuilder();
+    entries.forEach(
+        (key, entry) ->
+            text.append(PropertiesEscapes.escape(key).replaceAll("[ :=]", "\\\\$0"))
+                .append('=')
+                .append(PropertiesEscapes.escape(entry.value))
+                .append('\n'));
+    return text.toString();
   }
 
   /** Returns one {@code key=value (source)} line per key, with secrets hidden. */

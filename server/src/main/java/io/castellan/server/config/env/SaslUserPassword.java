@@ -4,15 +4,16 @@ import io.castellan.server.config.ConfigException;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** A user name and password from a pair of Bitnami's variables. */
 record SaslUserPassword(String user, String password) {
   /**
-   * Reads one user. Returns null if neither variable is set. There is no default password, because
-   * Bitnami's are public.
+   * Reads one user. Returns null if neither variable is set.
    *
-   * @param defaultUser the name if only the password is set, or null if the name is required
+   * @param defaultUser the name if only the password is set. If it is null, both are required;
+   *     otherwise the password has a default too
    */
   static @Nullable SaslUserPassword read(
       EnvironmentVariables variables,
@@ -25,6 +26,9 @@ record SaslUserPassword(String user, String password) {
       return null;
     }
     user = user == null ? defaultUser : user;
+    if (password == null && defaultUser != null) {
+      password = defaultPassword(variables, passwordName);
+    }
     if (user == null || password == null) {
       throw new ConfigException(
           (user == null ? userName : passwordName)
@@ -49,6 +53,9 @@ record SaslUserPassword(String user, String password) {
     if (users.isEmpty() && passwords.size() == 1 && defaultUser != null) {
       users = List.of(defaultUser);
     }
+    if (users.size() == 1 && passwords.isEmpty() && defaultUser != null) {
+      passwords = List.of(defaultPassword(variables, passwordsName));
+    }
     if (users.size() != passwords.size()) {
       throw new ConfigException(
           "%s has %d entries, but %s has %d. Give each user one password, without commas, semicolons or spaces"
@@ -57,10 +64,27 @@ record SaslUserPassword(String user, String password) {
     Map<String, String> all = new LinkedHashMap<>();
     for (int i = 0; i < users.size(); i++) {
       if (all.put(checkName(usersName, users.get(i)), passwords.get(i)) != null) {
-        throw new ConfigException(usersName + " lists " + users.get(i) + " twice. Remove one");
+        variables.warn(usersName + " lists " + users.get(i) + " twice. The last password is used");
       }
     }
     return all;
+  }
+
+  /**
+   * Returns the password that Bitnami's image uses for a variable that is not set, and warns.
+   *
+   * @throws ConfigException unless the variables are certainly meant for that image, because no
+   *     other has such a default
+   */
+  static String defaultPassword(EnvironmentVariables variables, String passwordName) {
+    if (variables.matching(Pattern.compile("KAFKA_CFG_.+")).isEmpty()) {
+      throw new ConfigException(passwordName + " is not set, but SASL needs a password. Set it");
+    }
+    variables.warn(
+        passwordName
+            + " is not set, so the password is the default of Bitnami's image, which is public:"
+            + " anyone can log in. Set it");
+    return "bitnami";
   }
 
   static SaslUserPassword first(Map<String, String> passwords) {

@@ -33,6 +33,9 @@ public record ServerConfigFromEnvVars(
   /** The system property that holds the default data directory. The start script sets it. */
   private static final String DEFAULT_DATA_DIR_PROPERTY = "castellan.default.data.dir";
 
+  private static final Pattern BROKER_PASSWORDS =
+      Pattern.compile("KAFKA_(CLIENT|BROKER|INTER_BROKER|CONTROLLER|ZOOKEEPER)_PASSWORDS?");
+
   private static final String CHROOT = "/castellan";
 
   /**
@@ -78,14 +81,18 @@ public record ServerConfigFromEnvVars(
     }
     boolean kraft = broker.resolveKraft();
     if (kraft && wantsZooKeeper) {
-      throw new ConfigException(
-          "%s configures a ZooKeeper server, but %s configures a KRaft node, which runs its own. Remove one of them"
-              .formatted(zooKeeper.selectedBy(), broker.config().source("process.roles")));
+      String reason = "a KRaft node has no ZooKeeper server for clients";
+      variables.warn(zooKeeper.selectedBy() + ": ignored, because " + reason);
+      variables.ignore(Pattern.compile("ZOO.+"), reason);
+      wantsZooKeeper = false;
     }
     boolean runsBroker = wantsBroker || !wantsZooKeeper;
     boolean needsZooKeeper = runsBroker && !kraft && !broker.config().has("zookeeper.connect");
     boolean runsZooKeeper = wantsZooKeeper || needsZooKeeper;
 
+    if (setup.hasJaasFile()) {
+      chooseLogins(variables, setup, runsBroker, wantsZooKeeper);
+    }
     if (runsBroker) {
       broker.complete(hostName, setup);
     }
@@ -117,6 +124,29 @@ public record ServerConfigFromEnvVars(
         setup,
         logLevel,
         variables.finish());
+  }
+
+  /**
+   * Decides between the JAAS file and the passwords in Bitnami's variables. That image writes its
+   * own JAAS file from them, which compose files and charts name without mounting anything. Its
+   * ZooKeeper prefers that file to any other.
+   */
+  private static void chooseLogins(
+      EnvironmentVariables variables,
+      EnvironmentDrivenServerSetup setup,
+      boolean runsBroker,
+      boolean wantsZooKeeper) {
+    // A ZooKeeper server must not lose its Server section for the sake of the broker's passwords.
+    boolean replaced =
+        wantsZooKeeper
+            ? variables.flag("ZOO_ENABLE_AUTH", false) && variables.isSet("ZOO_SERVER_PASSWORDS")
+            : !variables.matching(BROKER_PASSWORDS).isEmpty();
+    if (replaced && (!runsBroker || setup.isJaasFileMissing())) {
+      String reason = setup.isJaasFileMissing() ? "it does not exist and " : "";
+      variables.warn(
+          "The JAAS file %s is ignored, because %sthe variables define the users"
+              .formatted(setup.dropJaasFile(), reason));
+    }
   }
 
   /**
@@ -168,13 +198,18 @@ public record ServerConfigFromEnvVars(
     }
     String level = words.get(0).toUpperCase(Locale.ROOT);
     if (!level.matches("TRACE|DEBUG|INFO|WARN|ERROR|FATAL|OFF|ALL")) {
-      throw new ConfigException(
-          name
-              + ": "
-              + words.get(0)
-              + " is not a log level. Use TRACE, DEBUG, INFO, WARN or ERROR");
+      variables.warn(
+          "%s: ignored, because %s is not a log level. Use TRACE, DEBUG, INFO, WARN or ERROR"
+              .formatted(name, words.get(0)));
+      return null;
     }
     return level;
+  }
+
+  /** Calls {@link OriginTrackedProperties#useStoreFallbacks} for both servers. */
+  public boolean useStoreFallbacks() {
+    boolean changed = broker != null && broker.useStoreFallbacks();
+    return (zooKeeper != null && zooKeeper.useStoreFallbacks()) || changed;
   }
 
   /** Prefixes a message about config keys with the variables that set them, if there are any. */

@@ -5,8 +5,9 @@ import java.util.List;
 
 /**
  * Rejects environment variables, such as {@code HOSTNAME_COMMAND}, that the wurstmeister and
- * Bitnami Docker images run as shell commands. Castellan never runs such commands, and ignoring
- * them would leave the server misconfigured.
+ * Bitnami Docker images run as shell commands. The server never runs such commands, and ignoring
+ * them would leave it misconfigured. The entry point of Castellan's image runs them first, and
+ * removes their variables.
  */
 final class UnsupportedDockerEnvVarCheck {
   /**

@@ -127,7 +127,7 @@ final class ZooKeeperEnvVarTranslator {
     String value =
         definition != null && definition.type() == ValueType.BOOLEAN
             ? Boolean.toString(variables.flag(name, false))
-            : variables.get(name, "");
+            : PropertiesEscapes.resolve(key, variables.get(name, ""));
     if (SYSTEM_PROPERTIES.contains(key)) {
       setup.addSystemProperty(key, checked(name, key, value));
     } else {
@@ -194,8 +194,9 @@ final class ZooKeeperEnvVarTranslator {
             "%s: entry %d is not in the format key=value. Spaces separate the entries, so a value cannot contain one"
                 .formatted(name, i + 1));
       }
-      config.remove(entry.substring(0, equals));
-      config.set(entry.substring(0, equals), entry.substring(equals + 1), name);
+      String key = entry.substring(0, equals);
+      config.remove(key);
+      config.set(key, PropertiesEscapes.resolve(key, entry.substring(equals + 1)), name);
     }
   }
 
@@ -217,7 +218,15 @@ final class ZooKeeperEnvVarTranslator {
     myId =
         EnsembleEnvVarTranslator.myId(
             variables, servers, Path.of(config.get("dataDir")), hostName, setup);
-    if (ownClientAddress() == null && !isTlsOnly()) {
+    ServerLine.Client own = ownClientAddress();
+    if (own != null
+        && config.source("clientPort").equals("ZOO_PORT")
+        && !config.get("clientPort").equals(Integer.toString(own.port()))) {
+      // The official image stopped reading ZOO_PORT when server lines got a client port.
+      variables.warn("ZOO_PORT: ignored, because this server's line has the client port");
+      config.remove("clientPort");
+    }
+    if (own == null && !isTlsOnly()) {
       config.setDefault("clientPort", DEFAULT_CLIENT_PORT);
     }
     config.setDefault("tickTime", "2000");

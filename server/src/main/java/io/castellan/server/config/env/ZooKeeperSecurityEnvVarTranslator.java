@@ -55,7 +55,8 @@ final class ZooKeeperSecurityEnvVarTranslator {
 
   /**
    * Returns whether a feature is enabled by its boolean environment variable, such as {@code
-   * ZOO_ENABLE_AUTH}. Throws if that variable is unset but other variables of the feature are set.
+   * ZOO_ENABLE_AUTH}. Throws if client users are defined without it, unless anonymous clients are
+   * allowed: Bitnami's image does not start then.
    */
   private boolean isEnabled(String name, String relatedRegex) {
     if (variables.flag(name, false)) {
@@ -63,7 +64,11 @@ final class ZooKeeperSecurityEnvVarTranslator {
     }
     Pattern related = Pattern.compile(relatedRegex);
     List<String> given = variables.matching(related);
-    if (!variables.isSet(name) && !given.isEmpty()) {
+    if (name.equals(CLIENT_AUTH)
+        && !variables.isSet(name)
+        && !given.isEmpty()
+        && !variables.flag("ALLOW_ANONYMOUS_LOGIN", false)
+        && !variables.flag("ALLOW_EMPTY_PASSWORD", false)) {
       throw new ConfigException(
           given.get(0)
               + " has no effect unless "
@@ -87,9 +92,12 @@ final class ZooKeeperSecurityEnvVarTranslator {
         "org.apache.zookeeper.server.auth.SASLAuthenticationProvider",
         CLIENT_AUTH);
     config.set("sessionRequireClientSASLAuth", "true", CLIENT_AUTH);
-    Map<String, String> users = users(CLIENT_AUTH, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS");
     SaslUserPassword client =
         SaslUserPassword.read(variables, "ZOO_CLIENT_USER", "ZOO_CLIENT_PASSWORD", null);
+    Map<String, String> users =
+        client == null || setup.hasJaasFile() || variables.isSet("ZOO_SERVER_USERS")
+            ? users(CLIENT_AUTH, "ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS")
+            : Map.of(client.user(), client.password());
     if (!users.isEmpty()) {
       setup.addDigestUsers("Server", users);
       SaslUserPassword login = client == null ? SaslUserPassword.first(users) : client;

@@ -9,6 +9,7 @@ import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.InitialScramUsers;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -162,6 +163,42 @@ class BrokerEnvVarTranslatorTest {
     assertEquals(all, plainUsers(config, "internal"));
     assertEquals(Map.of("alice", "a=1", "bob", "b%2"), plainUsers(config, "client"));
     assertEquals(all, InitialScramUsers.parse(config.getOrDefault(InitialScramUsers.KEY, "")));
+  }
+
+  @Test
+  void bitnamiBrokerLogsInToControllerListenerThatItDoesNotBind() {
+    Map<String, String> config =
+        container.broker(
+            """
+            KAFKA_CFG_PROCESS_ROLES=broker
+            KAFKA_CFG_CONTROLLER_QUORUM_VOTERS=0@a:9093
+            KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT
+            KAFKA_CONTROLLER_PASSWORD=secret
+            """);
+
+    assertEquals(Map.of("controller_user", "secret"), plainUsers(config, "controller"));
+  }
+
+  @Test
+  void bitnamiUsersReplaceOnlyJaasFileThatDoesNotExist() throws IOException {
+    Map<String, String> variables =
+        FakeContainer.variables(
+            "KAFKA_CFG_LISTENERS=CLIENT://:1\nKAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP=CLIENT:SASL_PLAINTEXT\n"
+                + "KAFKA_CLIENT_USER=old\nKAFKA_CLIENT_PASSWORD=secret");
+    String property = EnvironmentDrivenServerSetup.JAAS_FILE_PROPERTY;
+    Map<String, String> properties = Map.of(property, container.path("/jaas.conf").toString());
+
+    ServerConfigFromEnvVars missing =
+        ServerConfigFromEnvVars.read(variables, List.of(), properties, container.root());
+    container.write("/jaas.conf", "");
+    ServerConfigFromEnvVars mounted =
+        ServerConfigFromEnvVars.read(variables, List.of(), properties, container.root());
+
+    assertEquals(
+        Map.of("old", "secret"),
+        plainUsers(Objects.requireNonNull(missing.broker()).values(), "client"));
+    assertFalse(missing.setup().hasJaasFile());
+    assertEquals(properties, mounted.setup().systemProperties());
   }
 
   private static Map<String, String> plainUsers(Map<String, String> config, String listener) {

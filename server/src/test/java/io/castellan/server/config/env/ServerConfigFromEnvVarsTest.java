@@ -104,8 +104,8 @@ class ServerConfigFromEnvVarsTest {
   }
 
   @Test
-  void lineBreakOrBackslashInVariableValueCannotInjectConfigKey() {
-    String value = "a\\\nsuper.users=User:x\\u0041";
+  void lineBreakInVariableValueCannotInjectConfigKey() {
+    String value = "a\nsuper.users=User:x";
 
     Map<String, String> config =
         Objects.requireNonNull(container.read(Map.of("KAFKA_BROKER_RACK", value)).broker())
@@ -137,10 +137,33 @@ class ServerConfigFromEnvVarsTest {
     assertFalse(all.contains("hunter2"), all);
   }
 
-  @Test
-  void unknownSecurityVariableIsRejectedUnlessSetToFalse() {
-    assertEquals(1, container.read("KAFKA_ZOOKEEPER_SASL_ENABLED=false").warnings().size());
-    assertTrue(container.error("KAFKA_ZOOKEEPER_SASL_ENABLED=true").contains("security setting"));
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          KAFKA_SSL_CLIENT_AUHT=required | KAFKA_SSL_CLIENT_AUHT: ignored. It looks like a security setting
+          KAFKA_JAAS_FILE=/no/such/file | KAFKA_JAAS: ignored
+          KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=b | KAFKA_CLIENT_USERS: ignored, because no listener uses SASL
+          KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 | KAFKA_CLIENT_PASSWORDS is not set, so the password is the default
+          KAFKA_ZOOKEEPER_USER=a | KAFKA_ZOOKEEPER_USER: ignored
+          KAFKA_CREATE_TOPICS=a:0:1 | KAFKA_CREATE_TOPICS: a:0:1 is not in the format
+          KAFKA_CREATE_TOPICS=a/b:1:1 | KAFKA_CREATE_TOPICS: a/b:1:1 is not in the format
+          KAFKA_BROKER_ID=1 KAFKA_CFG_BROKER_ID=2 | KAFKA_CFG_BROKER_ID: ignored
+          KAFKA_BROKER_RACK=a KAFKA_CFG_BROKER_RACK=b | KAFKA_BROKER_RACK: ignored
+          KAFKA_PROCESS_ROLES=broker ZOO_MY_ID=1 | ZOO_MY_ID: ignored, because a KRaft node
+          KAFKA_PROCESS_ROLES=broker KAFKA_ENABLE_KRAFT=no | KAFKA_ENABLE_KRAFT: ignored
+          KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_TRUSTSTORE_FILENAME=none.jks | KAFKA_SSL_TRUSTSTORE_FILENAME: ignored
+          KAFKA_LISTENERS=SSL://:1 KAFKA_SSL_KEY_PASSWORD=a KAFKA_SSL_KEY_CREDENTIALS=a | KAFKA_SSL_KEY_CREDENTIALS: ignored
+          ALLOW_ANONYMOUS_LOGIN=yes ZOO_SERVER_USERS=a | ZOO_SERVER_USERS: ignored
+          ZOO_TLS_PORT_NUMBER=3181 | ZOO_TLS_PORT_NUMBER: ignored
+          ZOO_PORT=1 ZOO_SERVERS=server.1=a:2:3;4 | ZOO_PORT: ignored
+          ZOO_LOG_LEVEL=loud | ZOO_LOG_LEVEL: ignored, because loud is not a log level
+          """)
+  void warnsWhereOriginalImageStarts(String variables, String expected) {
+    List<String> warnings = container.read(variables.replace(' ', '\n')).warnings();
+
+    assertTrue(warnings.stream().anyMatch(line -> line.startsWith(expected)), warnings::toString);
   }
 
   @Test
@@ -154,10 +177,8 @@ class ServerConfigFromEnvVarsTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "KAFKA_SSL_CLIENT_AUHT=required | KAFKA_SSL_CLIENT_AUHT looks like a security setting",
-        "KAFKA_CLIENT_USERS=a KAFKA_CLIENT_PASSWORDS=b | KAFKA_CLIENT_USERS has no effect",
-        "KAFKA_CLIENT_USERS=a,b KAFKA_CLIENT_PASSWORDS=b | KAFKA_CLIENT_USERS has 2 entries",
-        "KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1 | KAFKA_CLIENT_PASSWORDS is not set",
+        "KAFKA_LISTENERS=SASL_PLAINTEXT://:1 KAFKA_CLIENT_USERS=a,b KAFKA_CLIENT_PASSWORDS=b | KAFKA_CLIENT_USERS has 2 entries",
+        "ALLOW_PLAINTEXT_LISTENER=yes KAFKA_LISTENERS=SASL_PLAINTEXT://:1 | KAFKA_CLIENT_PASSWORDS is not set",
         "KAFKA_CFG_LISTENERS=SSL://:1 | KAFKA_TLS_TYPE: TLS needs the file kafka.keystore.jks",
         "KAFKA_ZOOKEEPER_PROTOCOL=SASL | KAFKA_ZOOKEEPER_PROTOCOL uses SASL",
         "ALLOW_PLAINTEXT_LISTENER=no | ALLOW_PLAINTEXT_LISTENER is off",
@@ -165,19 +186,14 @@ class ServerConfigFromEnvVarsTest {
         "ZOO_ENABLE_AUTH=yes | ZOO_ENABLE_AUTH is on, but there are no users",
         "ZOO_ENABLE_AUTH=on | ZOO_ENABLE_AUTH: on is not valid",
         "ZOO_SERVER_USERS=a ZOO_SERVER_PASSWORDS=b | ZOO_SERVER_PASSWORDS has no effect",
-        "ZOO_SERVER_PASSWORDS_FILE=/no/such/file | ZOO_SERVER_PASSWORDS_FILE: cannot read",
+        "ZOO_ENABLE_AUTH=yes ZOO_SERVER_PASSWORDS_FILE=/no/such/file | ZOO_SERVER_PASSWORDS_FILE: cannot read",
         "HOSTNAME_COMMAND=hostname | HOSTNAME_COMMAND is a shell command",
         "HOSTNAME_COMMAND=x KAFKA_ADVERTISED_LISTENERS=A://_{HOSTNAME_COMMAND}:1 | HOSTNAME_COMMAND"
             + " is a",
-        "KAFKA_CREATE_TOPICS=a:0:1 | KAFKA_CREATE_TOPICS: a:0:1 is not in the format",
-        "KAFKA_CREATE_TOPICS=a/b:1:1 | KAFKA_CREATE_TOPICS: a/b:1:1 is not in the format",
         "KAFKA_BROKER_ID=kafka | KAFKA_BROKER_ID: kafka is not an id",
-        "KAFKA_BROKER_ID=1 KAFKA_CFG_BROKER_ID=2 | KAFKA_BROKER_ID and KAFKA_CFG_BROKER_ID set",
-        "KAFKA_PROCESS_ROLES=broker ZOO_MY_ID=1 | ZOO_MY_ID configures a ZooKeeper server",
         "ZOO_MY_ID=0 ZOO_SERVERS=a,b,c | ZOO_MY_ID is 0, which means server 0",
         "ZOO_SERVERS=a:2181,b:2181 | ZOO_SERVERS: server.1: a:2181 is not in the format",
         "ZOO_CFG_EXTRA=tickTime | ZOO_CFG_EXTRA: entry 1 is not in the format",
-        "ZOO_LOG_LEVEL=loud | ZOO_LOG_LEVEL: loud is not a log level"
       })
   void configErrorMessageStartsWithNameOfInvalidVariable(String variables, String expected) {
     String error = container.error(variables.replace(' ', '\n'));
