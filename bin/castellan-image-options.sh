@@ -37,9 +37,36 @@ image_zookeeper_heap() {
   done
 }
 
-# Prints the JVM options; call it in a subshell. If an option is repeated, the JVM uses the last one, so the defaults come first.
+# Prints the options that this JVM can start with. Many images have Java 8 or 11, and Confluent's have agents in /usr/share/java.
+image_usable_options() {
+  local word jar
+  for word; do
+    case $word in
+      -XX:[+-]UseConcMarkSweepGC | -XX:[+-]UseParNewGC | -XX:*CMS* | -XX:*PermSize=* | -XX:[+-]AggressiveOpts | \
+        -XX:[+-]UseCGroupMemoryLimitForHeap | -XX:[+-]PrintGC*Stamps | -XX:[+-]PrintGCApplication* | -XX:[+-]PrintGCCause | \
+        -XX:[+-]PrintTenuringDistribution | -XX:[+-]PrintHeapAtGC | -XX:*GCLogFile*)
+        say "$word is ignored, because Java 17 no longer has it"
+        continue
+        ;;
+      -javaagent:/*) # A relative path is left to the JVM, whose working directory may be another.
+        jar=${word#-javaagent:} jar=${jar%%=*}
+        if [[ ! -e $jar && $jar == /usr/share/java/* ]]; then
+          say "the agent $jar is ignored, because only Confluent's image has it. Mount it, or use Castellan's own Prometheus endpoint"
+          continue
+        elif [ ! -r "$jar" ]; then
+          say "cannot read the agent $jar. Mount it, or remove its -javaagent option"
+          return 2
+        fi
+        ;;
+    esac
+    printf '%s ' "$word"
+  done
+}
+
+# image_jvm_options OPTIONS: prints the JVM options, ending with the given ones; call it in a subshell. If an option is repeated, the JVM
+# uses the last one, so the defaults come first.
 image_jvm_options() {
-  local heap port word jmx="" host=${KAFKA_JMX_HOSTNAME:-${JMXHOSTNAME:-}}
+  local heap port word extra="" jmx="" host=${KAFKA_JMX_HOSTNAME:-${JMXHOSTNAME:-}}
   heap=$(image_zookeeper_heap) && port=$(image_jmx_port) || return
   if [ -n "$port" ]; then
     # RMI would otherwise use a second, random port, which a container does not publish.
@@ -51,7 +78,9 @@ image_jvm_options() {
   # The Confluent images pass EXTRA_ARGS to Apache's script, which also takes its own flags from it.
   set -f
   for word in ${EXTRA_ARGS:-}; do
-    case $word in -D* | -X* | -javaagent:*) printf '%s ' "$word" ;; esac
+    case $word in -D* | -X* | -javaagent:*) extra+=" $word" ;; esac
   done
-  printf '%s ' "$heap" "${KAFKA_HEAP_OPTS:-}" "${KAFKA_JVM_PERFORMANCE_OPTS:-}" "${KAFKA_GC_LOG_OPTS:-}" "$jmx" "${KAFKA_JMX_OPTS:-}" "${KAFKA_OPTS:-}"
+  # shellcheck disable=SC2086 # Each variable is a list of words.
+  image_usable_options $extra $heap ${KAFKA_HEAP_OPTS:-} ${KAFKA_JVM_PERFORMANCE_OPTS:-} ${KAFKA_GC_LOG_OPTS:-} $jmx ${KAFKA_JMX_OPTS:-} \
+    ${KAFKA_OPTS:-} ${1:-}
 }
