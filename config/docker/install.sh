@@ -16,18 +16,28 @@ done
 ln -s "$home/docker/castellan-entrypoint" "$home/docker/castellan-health" /usr/bin/
 
 # Only bin is linked under /opt/bitnami, because the server takes a config file there for one that the user has mounted.
-mkdir -p /opt/bitnami/kafka /opt/bitnami/zookeeper /etc/kafka/docker /etc/confluent/docker
-ln -s "$home" /opt/kafka
+mkdir -p /opt/bitnami/{kafka,zookeeper} /opt/bitnami/scripts/{kafka,zookeeper} /docker-entrypoint-initdb.d
 ln -s "$home" /opt/zookeeper
 ln -s "$home/bin" /opt/bitnami/kafka/bin
 ln -s "$home/bin" /opt/bitnami/zookeeper/bin
-for link in /etc/kafka/docker/run /etc/confluent/docker/run /usr/bin/start-kafka.sh; do
+# Start scripts write to these directories. /opt/kafka is not a link, because the installation must stay read-only.
+install -d -o castellan -g root -m 775 /opt/kafka /opt/bitnami/kafka/config /etc/kafka /etc/kafka/{docker,secrets} /etc/confluent/docker
+ln -s "$home"/* /opt/kafka/
+
+for link in /etc/{kafka,confluent}/docker/{run,launch} /usr/bin/start-kafka.sh /opt/bitnami/scripts/{kafka,zookeeper}/run.sh /run.sh; do
   ln -s "$home/docker/castellan-docker-run" "$link"
 done
+for link in /opt/bitnami/scripts/{kafka,zookeeper}/entrypoint.sh /entrypoint.sh /docker-entrypoint.sh /__cacert_entrypoint.sh; do
+  ln -s "$home/docker/castellan-entrypoint" "$link"
+done
 
-# Testcontainers edits these two scripts of Confluent's image. Nothing runs them here.
-touch /etc/confluent/docker/ensure /etc/confluent/docker/configure
-chown castellan: /etc/confluent/docker /etc/confluent/docker/ensure /etc/confluent/docker/configure
+# Users source, edit and append to these scripts of Confluent's image, so they are plain files without "exec".
+for name in bash-config configure ensure; do
+  printf '%s\n' '#!/usr/bin/env bash' >"/etc/confluent/docker/$name"
+done
+printf '%s\n' "$home/docker/castellan-configure || exit" >>/etc/confluent/docker/configure
+chown castellan:root /etc/confluent/docker/{bash-config,configure,ensure}
+chmod 775 /etc/confluent/docker/{bash-config,configure,ensure}
 
 printf '%s\n' '# Lets "zkServer.sh status" find the server. The server itself is configured by environment variables.' \
   clientPort=2181 dataDir=/var/lib/castellan/zookeeper >"$home/conf/zoo.cfg"

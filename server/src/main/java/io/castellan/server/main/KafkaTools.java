@@ -1,12 +1,18 @@
 package io.castellan.server.main;
 
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.env.OriginTrackedProperties;
+import io.castellan.server.config.env.ServerConfigFromEnvVars;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.kraft.StorageTool;
+import io.castellan.server.logging.LogMessageEscaper;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The main class of {@code castellan lag} and {@code kafka-storage.sh}. The first argument selects
@@ -29,12 +35,27 @@ public final class KafkaTools {
       exitCode = ConsumerLagTool.run(toolArgs, out, err);
     } else if (tool.equals("storage")) {
       exitCode = StorageTool.run(toolArgs, out, err);
+    } else if (tool.equals("env-config")) {
+      exitCode = printBrokerConfig(out, err);
     } else {
       err.println("Unknown tool: " + tool + ". The tools are lag and storage");
     }
     out.flush();
     err.flush();
     System.exit(exitCode);
+  }
+
+  /** Prints the broker's variables as a server.properties, for the image's configure script. */
+  private static int printBrokerConfig(PrintStream out, PrintStream err) {
+    try {
+      OriginTrackedProperties broker =
+          ServerConfigFromEnvVars.read(System.getenv(), List.of(), Map.of(), Path.of("/")).broker();
+      out.print(broker == null ? "" : broker.toPropertiesText());
+      return 0;
+    } catch (ConfigException e) {
+      err.println(LogMessageEscaper.escape(String.valueOf(e.getMessage())));
+      return EXIT_USAGE;
+    }
   }
 
   private static PrintStream stream(FileDescriptor descriptor) {

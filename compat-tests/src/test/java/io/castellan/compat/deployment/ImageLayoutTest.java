@@ -1,0 +1,185 @@
+package io.castellan.compat.deployment;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.BinScriptsFixture;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ServerProcess;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Runs start scripts that were written for other images against the files that install.sh creates.
+ * It needs root, but no built image.
+ */
+@EnabledOnOs(OS.LINUX)
+class ImageLayoutTest {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final String KRAFT =
+      """
+      export KAFKA_NODE_ID=1 KAFKA_PROCESS_ROLES=broker,controller CLUSTER_ID=from-variable
+      export KAFKA_LISTENERS=PLAINTEXT://localhost:$PORT,CONTROLLER://localhost:$OTHER_PORT
+      export KAFKA_CONTROLLER_LISTENER_NAMES=CONTROLLER KAFKA_CONTROLLER_QUORUM_VOTERS=1@localhost:$OTHER_PORT
+      """;
+
+  private final Path directory;
+  private final int port = PortAllocator.free();
+
+  ImageLayoutTest(@TempDir Path directory) {
+    this.directory = directory;
+  }
+
+  @BeforeEach
+  void createInstallation() throws IOException {
+    assumeTrue(
+        ExternalCommand.of("unshare", "--mount", "--pid", "--fork", "true").succeeds(),
+        "Namespaces need root");
+    Path home = CastellanProcessLauncher.home();
+    for (Path dir : new Path[] {home, directory, Path.of(System.getProperty("user.home"))}) {
+      assumeTrue(
+          Files.getFileStore(dir).equals(Files.getFileStore(Path.of("/"))),
+          "An overlay of / does not show " + dir);
+    }
+    BinScriptsFixture.create(Files.createDirectory(directory.resolve("home")));
+    Files.createDirectory(directory.resolve("scratch"));
+    Files.createDirectory(directory.resolve("init"));
+  }
+
+  @Test
+  void storageIsFormattedByLineAppendedToConfigure() throws IOException {
+    String output =
+        awaitBroker(
+            KRAFT
+                + """
+                . /etc/confluent/docker/bash-config
+                sed -i /KAFKA_ZOOKEEPER_CONNECT/d /etc/confluent/docker/configure
+                echo 'kafka-storage format -g -t from-script -c /etc/kafka/kafka.properties' >>/etc/confluent/docker/configure
+                /etc/confluent/docker/configure
+                KAFKA_LOG4J_ROOT_LOGLEVEL=OFF /etc/confluent/docker/launch
+                """);
+
+    assertTrue(output.contains("broker started id=1 cluster=from-script"), output);
+  }
+
+  @Test
+  void runUsesPropertiesThatEnsureHasEdited() throws IOException {
+    String output =
+        awaitBroker(
+            KRAFT
+                + """
+                echo 'echo cluster.id=edited >>/etc/kafka/kafka.properties' >/etc/confluent/docker/ensure
+                echo /etc/confluent/docker/run >/opt/kafka/start.sh
+                sh /opt/kafka/start.sh
+                """);
+
+    assertTrue(output.contains("broker started id=1 cluster=edited"), output);
+  }
+
+  @Test
+  void launchUsesZooKeeperThatScriptHasStarted() throws IOException {
+    String output =
+        awaitBroker(
+            """
+            printf 'clientPort=%s\\ndataDir=/var/lib/zookeeper/data\\nadmin.enableServer=false\\n' $OTHER_PORT >zookeeper.properties
+            zookeeper-server-start zookeeper.properties &
+            export KAFKA_BROKER_ID=4 KAFKA_ZOOKEEPER_CONNECT=localhost:$OTHER_PORT
+            export KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:$PORT KAFKA_ZOOKEEPER_CONNECTION_TIMEOUT_MS=120000
+            . /etc/confluent/docker/bash-config && /etc/confluent/docker/configure && /etc/confluent/docker/launch
+            """);
+
+    assertTrue(output.contains("[KafkaServer id=4] started"), output);
+  }
+
+  @Test
+  void initScriptsRunOnceAndCommandsSupplyValues() throws IOException {
+    Files.writeString(directory.resolve("init/1.sh"), "echo sourced; export KAFKA_BROKER_RACK=r\n");
+    initScript("2.sh", "#!/bin/sh\necho executed in $KAFKA_BROKER_RACK\n");
+
+    String output =
+        script(
+                """
+                mkdir stub && printf '#!/bin/sh\\necho "$KAFKA_BROKER_ID $KAFKA_LISTENERS"\\n' >stub/castellan && chmod +x stub/castellan
+                export PATH=$PWD/stub:$PATH BROKER_ID_COMMAND='echo pod-7 | cut -d- -f2' HOSTNAME_COMMAND='echo a'
+                export KAFKA_LISTENERS='A://_{HOSTNAME_COMMAND}:1'
+                /opt/bitnami/scripts/kafka/entrypoint.sh /opt/bitnami/scripts/kafka/run.sh && /entrypoint.sh /run.sh
+                """)
+            .output();
+
+    assertEquals(
+        "sourced\nexecuted in r\n7 A://a:1\n7 A://a:1\n",
+        output.replaceAll("castellan: running.*\n", ""));
+  }
+
+  @Test
+  void failingInitScriptStopsStart() throws IOException {
+    initScript("bad.sh", "#!/bin/sh\nexit 3\n");
+
+    ExternalCommand.Result result = script("castellan-entrypoint").run();
+
+    assertEquals(1, result.exitCode());
+    assertTrue(result.err().contains("bad.sh failed"), result.err());
+  }
+
+  @Test
+  void jvmOptionsOfOtherImagesAreDropped() throws IOException {
+    String output =
+        awaitBroker(
+            KRAFT
+                + """
+                export KAFKA_OPTS=-javaagent:/usr/share/java/cp-base-new/none.jar=1:a.yml JVMFLAGS=-XX:+PrintGCDateStamps
+                KAFKA_JVM_PERFORMANCE_OPTS='-XX:+UseConcMarkSweepGC -XX:MaxPermSize=1m' castellan-entrypoint
+                """);
+
+    assertTrue(output.contains("-XX:+UseConcMarkSweepGC is ignored"), output);
+  }
+
+  private void initScript(String name, String text) throws IOException {
+    Files.setPosixFilePermissions(
+        Files.writeString(directory.resolve("init").resolve(name), text),
+        PosixFilePermissions.fromString("rwxr-xr-x"));
+  }
+
+  private String awaitBroker(String commands) throws IOException {
+    try (ServerProcess server =
+        ServerProcess.start(
+            "castellan", script(commands).words(), directory, Map.of(), () -> true, TIMEOUT)) {
+      try {
+        Await.until(
+            "the ready line",
+            TIMEOUT,
+            () -> !server.isAlive() || server.output().contains("Kafka Server started"));
+        assertTrue(ReadinessProbe.kafka(port).isReady(), server::output);
+        assertFalse(server.output().contains("Permission denied"), server::output);
+        return server.output();
+      } finally {
+        server.kill(); // unshare ignores SIGTERM.
+      }
+    }
+  }
+
+  private ExternalCommand script(String commands) {
+    Path home = CastellanProcessLauncher.home();
+    Path resources = home.resolve("compat-tests/src/test/resources/io/castellan/compat/deployment");
+    return ExternalCommand.of("unshare", "--mount", "--pid", "--kill-child", "bash")
+        .with(resources.resolve("run-in-layout.sh").toString())
+        .with(directory.resolve("scratch").toString(), directory.resolve("home").toString())
+        .with(home.resolve("config/docker").toString(), directory.resolve("init").toString())
+        .with("PORT=" + port, "OTHER_PORT=" + PortAllocator.free(), "sh", "-c", commands)
+        .withTimeout(TIMEOUT);
+  }
+}

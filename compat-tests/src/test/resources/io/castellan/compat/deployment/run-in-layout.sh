@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# Runs the image's install.sh on an overlay of this machine's root directory, and then a command there as the image's user.
+# Call it as root in new mount and pid namespaces.
+# usage: run-in-layout.sh SCRATCH INSTALLATION DOCKER_DIR INIT_SCRIPTS COMMAND...
+set -eu
+scratch=$1 installation=$2 docker=$3 init_scripts=$4
+shift 4
+
+mount -t tmpfs tmpfs "$scratch"
+root=$scratch/root
+mkdir "$root" "$scratch/upper" "$scratch/work"
+mount -t overlay overlay -o "lowerdir=/,upperdir=$scratch/upper,workdir=$scratch/work" "$root"
+mount -t proc proc "$root/proc"
+mount --rbind /dev "$root/dev"
+chmod a+rx "$root$HOME" # The installation's class path may lead there.
+
+mkdir -p "$root/opt/castellan/"{conf,docker}
+cp -a "$installation"/* "$root/opt/castellan"
+cp "$docker"/bin/* "$docker/install.sh" "$root/opt/castellan/docker"
+chroot "$root" bash /opt/castellan/docker/install.sh
+cp -a "$init_scripts"/. "$root/docker-entrypoint-initdb.d"
+exec chroot "$root" setpriv --reuid 1000 --regid 1000 --clear-groups \
+  env -C /var/lib/castellan HOME=/var/lib/castellan CASTELLAN_DATA_DIR=/var/lib/castellan "$@"
