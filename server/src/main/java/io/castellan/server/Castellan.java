@@ -178,6 +178,10 @@ public final class Castellan {
     }
     Path ready = readyFile();
     if (ready != null) {
+      // The script that starts a daemon deletes the ready file, so no probe could read the status.
+      if (System.getProperty("castellan.daemon.home") == null) {
+        node.publishStatus(ready);
+      }
       Files.writeString(
           ready,
           ReadyFile.contents(ProcessHandle.current().pid(), config.zooKeeper(), config.broker()));

@@ -125,6 +125,13 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
   }
 
   @Override
+  public @Nullable String reasonNotInSync() {
+    KafkaBroker broker = runningBroker.get();
+    String notReady = reasonNotReady();
+    return notReady != null || broker == null ? notReady : broker.reasonNotInSync();
+  }
+
+  @Override
   public boolean isClusterEmpty() {
     KafkaBroker broker = runningBroker.get();
     return broker != null && broker.lifecycle().metadataCache().image().topics().isEmpty();

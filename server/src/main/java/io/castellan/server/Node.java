@@ -301,6 +301,13 @@ public final class Node implements AutoCloseable {
     return summary.lines();
   }
 
+  /** Keeps the node's status in a file beside the ready file, until the node is closed. */
+  synchronized void publishStatus(Path readyFile) {
+    if (console != null) {
+      resources.add(SyncStatusFile.start(readyFile, console::reasonNotInSync));
+    }
+  }
+
   /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */
   boolean hasFailed() {
     return brokerSupervisor != null && brokerSupervisor.hasFailed();

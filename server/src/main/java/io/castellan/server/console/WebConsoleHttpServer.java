@@ -157,6 +157,13 @@ public final class WebConsoleHttpServer implements AutoCloseable {
             TEXT,
             reason == null ? "ready\n" : "not ready: " + reason + "\n");
       }
+      case "/health/in-sync" -> {
+        String reason = servers.reasonNotInSync();
+        request.respond(
+            reason == null ? 200 : 503,
+            TEXT,
+            reason == null ? "in sync\n" : "not in sync: " + reason + "\n");
+      }
       case "/metrics" -> submit(scrapeWorker, request, () -> scrapeIfAllowed(request));
       default -> {
         if (config.isUiEnabled()) {
@@ -166,7 +173,10 @@ public final class WebConsoleHttpServer implements AutoCloseable {
               bodyBudget,
               body -> submit(workers, request, () -> dispatch(request, body)));
         } else {
-          request.respond(404, TEXT, "Only /metrics, /health/live and /health/ready are served.\n");
+          request.respond(
+              404,
+              TEXT,
+              "Only /metrics, /health/live, /health/ready and /health/in-sync are served.\n");
         }
       }
     }

@@ -22,6 +22,14 @@ public interface LocalServerStatusProvider {
     return null;
   }
 
+  /**
+   * Returns why a rolling restart must not go on to the next node yet, or null if this one is ready
+   * and its broker is back in its ISRs.
+   */
+  default @Nullable String reasonNotInSync() {
+    return reasonNotReady();
+  }
+
   /** Returns whether the local broker is running and knows of no topic in its cluster. */
   default boolean isClusterEmpty() {
     return false;

@@ -82,6 +82,7 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable BrokerLifecycle lifecycle;
   private @Nullable BrokerAuthManager auth;
   private @Nullable BrokerMetricsPublisher monitoring;
+  private @Nullable IsrRejoinTracker rejoin;
 
   private KafkaBroker(BrokerConfig config, BrokerResourceManager runtime) {
     this.config = config;
@@ -263,6 +264,7 @@ public final class KafkaBroker implements AutoCloseable {
         });
     monitoring.setState(BrokerState.RUNNING);
     network.open(maintenanceLane);
+    rejoin = IsrRejoinTracker.start(lifecycle, partitions, maintenanceLane);
     log.info(
         "broker started id={} cluster={} ms={}",
         identity.brokerId(),
@@ -414,6 +416,11 @@ public final class KafkaBroker implements AutoCloseable {
   /** Returns whether the broker's ZooKeeper session is connected. Callable from any thread. */
   public boolean isConnectedToZooKeeper() {
     return lifecycle != null && lifecycle.isConnectedToZooKeeper();
+  }
+
+  /** Returns why the broker is not back in its ISRs, or null if it is. Callable from any thread. */
+  public @Nullable String reasonNotInSync() {
+    return Objects.requireNonNull(rejoin, "The broker has not started").reasonNotInSync();
   }
 
   /** Hands over leadership, stops serving, leaves the cluster and closes the logs. */
