@@ -14,6 +14,8 @@ x-node: &node
   security_opt: ["no-new-privileges:true"]
   mem_limit: 1g
   stop_grace_period: 1m
+  healthcheck: # healthy means that the next node may be stopped
+    test: [CMD, castellan-health, in-sync]
 
 x-environment: &environment
   ZOO_SERVERS: server.1=castellan-1:2888:3888;2181 server.2=castellan-2:2888:3888;2181 server.3=castellan-3:2888:3888;2181

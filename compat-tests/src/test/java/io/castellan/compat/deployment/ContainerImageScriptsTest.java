@@ -93,6 +93,7 @@ class ContainerImageScriptsTest {
           "the ready line", TIMEOUT, () -> server.output().contains("[KafkaServer id=7] started"));
       assertTrue(ReadinessProbe.kafka(port).isReady());
       assertEquals(new ExternalCommand.Result(0, "", ""), health("ready").run());
+      Await.until("the in-sync check", TIMEOUT, health("in-sync")::succeeds);
 
       server.kill();
 
@@ -127,6 +128,23 @@ class ContainerImageScriptsTest {
           new ExternalCommand.Result(1, "ZooKeeper has no quorum\n", ""), health("ready").run());
       assertFalse(server.output().contains("KafkaServer"));
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "in sync, true, true",
+    "the broker is not back in the ISR of t-0, true, false",
+    "ZooKeeper has no quorum, false, false"
+  })
+  void healthCheckFollowsTheServersStatus(String status, boolean ready, boolean inSync)
+      throws IOException {
+    Files.writeString(readyFile, "1\n");
+    assertFalse(health("in-sync").succeeds(), "without a status");
+    Files.writeString(Path.of(readyFile + ".status"), status + "\n");
+
+    assertTrue(health("live").succeeds());
+    assertEquals(ready, health("ready").succeeds());
+    assertEquals(inSync, health("in-sync").succeeds());
   }
 
   /**
