@@ -75,7 +75,7 @@ resources:
     memory: 1Gi
 jvmOptions: ""
 
-# How long a rolling restart waits after a pod is ready. It must be enough for the broker to rejoin the ISRs.
+# How long a rolling restart waits after a pod is ready, which means back in its ISRs.
 minReadySeconds: 30
 terminationGracePeriodSeconds: 120
 podDisruptionBudget:

@@ -30,7 +30,7 @@ metadata:
     {{- include "castellan.labels" . | nindent 4 }}
 spec:
   clusterIP: None
-  # The members have to find each other before they can be ready.
+  # The members have to find each other, and the brokers to replicate, before they can be ready.
   publishNotReadyAddresses: true
   selector:
     {{- include "castellan.selectorLabels" . | nindent 4 }}

@@ -89,9 +89,10 @@ spec:
             - {name: quorum, containerPort: 2888}
             - {name: election, containerPort: 3888}
             {{- end }}
+          # Rolling updates and the disruption budget stop the next pod when this passes, so it waits for the ISRs.
           readinessProbe:
             exec:
-              command: [castellan-health, ready]
+              command: [castellan-health, in-sync]
             periodSeconds: 5
             timeoutSeconds: 10
             failureThreshold: 3

@@ -100,6 +100,13 @@ class HelmChartTest {
   }
 
   @Test
+  void readinessProbeWaitsForTheIsrs() {
+    assertEquals(
+        List.of("castellan-health", "in-sync"),
+        RenderedHelmChart.of("{}").container().get("readinessProbe", "exec", "command").texts());
+  }
+
+  @Test
   void helmConfigValuesArePassedUnchangedAsEnvironmentVariables() {
     Map<String, String> environment =
         RenderedHelmChart.of(
