@@ -47,6 +47,8 @@ public final class Logging extends ContextAwareBase implements Configurator {
     }
     Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.toLevel(System.getProperty("castellan.log.level"), Level.INFO));
+    // Netty warns on a machine without a network card, but needs the address only for channel ids.
+    context.getLogger("io.netty.util.internal.MacAddressUtil").setLevel(Level.ERROR);
     String path = System.getProperty("castellan.log.file");
     boolean toFile = false;
     if (path != null) {

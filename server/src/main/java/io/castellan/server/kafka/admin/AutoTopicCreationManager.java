@@ -85,7 +85,11 @@ public final class AutoTopicCreationManager {
               error -> {
                 inFlight.remove(topic);
                 loggedFailures.remove(topic);
-                log.info("Automatic topic creation finished topic={} result={}", topic, error);
+                if (error == ErrorCode.NONE) {
+                  log.info("Created a topic on first use topic={}", topic);
+                } else if (error != ErrorCode.TOPIC_ALREADY_EXISTS) { // Another request was first.
+                  log.info("Cannot create a topic on first use topic={} error={}", topic, error);
+                }
               });
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;

@@ -89,6 +89,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private final Config managerConfig;
   private final LogDirectories directories;
   private final Clock clock;
+  private final StateChangeLogger stateChanges;
   private final MissingLogRecreationGuard lostLogGuard;
   private final LogManager logManager;
   private final HostedPartitionRegistry registry;
@@ -116,6 +117,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
     this.directories = logManager.directories();
     this.deletedLogs = logManager.deletedLogs();
     this.clock = logManager.clock();
+    this.stateChanges = new StateChangeLogger(clock);
     this.lostLogGuard = new MissingLogRecreationGuard(directories);
   }
 
@@ -244,11 +246,13 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    */
   private void submit(TopicPartition topicPartition, Consumer<StorageLane> change) {
     PartitionLaneAssignment placement = logManager.assigner().acquire(topicPartition);
+    stateChanges.onSubmitted();
     placement
         .executor()
         .executeOnLaneThread(
             () -> {
               change.accept(placement.owner());
+              stateChanges.onApplied();
               logManager.assigner().release(topicPartition, placement);
             });
   }
@@ -343,7 +347,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       partition.applyLeaderAndIsr(partitionState, config);
       registry.put(partition.handle(), partitionState.topicId());
       listener.onRoleChanged(partition);
-      owner.stateChangeLogger().logRoleChange(partition);
+      stateChanges.logRoleChange(partition);
       return ErrorCode.NONE;
     } catch (StorageException e) {
       LogDirectory failedDirectory = directories.directoryOf(topicPartition);
@@ -563,18 +567,12 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       if (delete) {
         logManager.deleteFutureLog(owner, topicPartition);
         directories.unassign(topicPartition);
-        owner
-            .logger()
-            .log(
-                log,
-                Level.INFO,
-                "Deleted the local replica",
-                topicPartition,
-                "reason=[{}] bytes={}",
-                leaderEpoch == TOPIC_DELETED_EPOCH
-                    ? "topic deleted"
-                    : "replica reassigned to another broker",
-                hosted == null ? 0 : hosted.partition().view().sizeInBytes());
+        stateChanges.logDeletion(
+            topicPartition,
+            leaderEpoch == TOPIC_DELETED_EPOCH
+                ? "topic deleted"
+                : "replica reassigned to another broker",
+            hosted == null ? 0 : hosted.partition().view().sizeInBytes());
       }
       return ErrorCode.NONE;
     } catch (StorageException e) {

@@ -56,7 +56,6 @@ final class StorageLane {
 
   private final ArrayDeque<Partition> staged = new ArrayDeque<>();
   private final LeaderAndIsrRetryQueue retryQueue;
-  private final StateChangeLogger stateChangeLogger;
   private final RateLimitedPartitionLogger logger;
   private final LogDirCheckpointWriter checkpoints;
   private volatile boolean used;
@@ -74,7 +73,6 @@ final class StorageLane {
     this.lane = lane;
     this.directory = directory;
     this.retryQueue = new LeaderAndIsrRetryQueue(lane);
-    this.stateChangeLogger = new StateChangeLogger(lane);
     this.openFiles = new OpenSegmentCache(maxOpenSegments, lane, this::repair);
     this.logger =
         new RateLimitedPartitionLogger(
@@ -119,10 +117,6 @@ final class StorageLane {
 
   LeaderAndIsrRetryQueue retryQueue() {
     return retryQueue;
-  }
-
-  StateChangeLogger stateChangeLogger() {
-    return stateChangeLogger;
   }
 
   RateLimitedPartitionLogger logger() {
