@@ -221,7 +221,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     context.recordsInRound = 0;
     countForCheckpoint(context, logLoader.recordCount());
     loadTimes.add(loadResult.durationMs());
-    if (logLoader.recordCount() > 0 || loadResult.checkpointOffset() > 0) {
+    // A start loads up to 50 partitions of each topic, so only the remarkable loads get a line.
+    if (loadResult.durationMs() >= 1000 || loadResult.skippedRecords() > 0) {
       log.info(
           "Loaded coordinator state topic={} partition={} checkpointOffset={} records={}"
               + " skippedRecords={} ms={}",
