@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The startup warnings about a config: keys that have no effect, unknown keys and syntax problems.
  *
  * @param withoutEffect the Apache keys that have no effect in Castellan, grouped by reason
- * @param unknown one message per unknown key, with a suggested spelling if there is one
+ * @param unknown one message per unknown or overridden key, with a suggested spelling if any
  * @param warnings warnings from reading the files, each starting with its file name
  */
 public record KeyReport(
@@ -72,6 +72,7 @@ public record KeyReport(
                 add(withoutEffect, KeyEffect.NOT_WITH_SASL, "ssl.client.auth for " + name);
               }
             });
+    unknown.addAll(OverriddenKeys.ofBroker(settings, listeners));
     return new KeyReport(withoutEffect, unknown, settings.diagnostics().warnings());
   }
 

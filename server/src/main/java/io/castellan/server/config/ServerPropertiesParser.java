@@ -2,8 +2,10 @@ package io.castellan.server.config;
 
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 
@@ -22,15 +24,21 @@ public final class ServerPropertiesParser {
    */
   public static <T> T load(Path file, List<String> overrides, Function<Settings, T> parser) {
     ConfigFile source = ConfigFile.ofKafka(file);
+    Set<String> overridden = new HashSet<>();
     for (String override : overrides) {
       int equals = override.indexOf('=');
       if (equals <= 0) {
         throw new ConfigException("--override: " + override + " is not in the format key=value");
       }
-      source.override(override.substring(0, equals).trim(), override.substring(equals + 1));
+      String key = override.substring(0, equals).trim();
+      if (!overridden.add(key)) {
+        source.addWarning("--override: " + key + " is given twice. The last value is used");
+      }
+      source.override(key, override.substring(equals + 1));
     }
     try {
       ApacheCompatibleValueFallback.resolveBroker(source);
+      SampleDataPaths.resolve(source, file, "log.dirs", "log.dir", "metadata.log.dir");
       return parser.apply(
           ofResolved(
               ConfigProviderResolver.resolve(source.values(), System.getenv()),

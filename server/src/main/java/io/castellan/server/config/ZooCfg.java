@@ -52,6 +52,7 @@ public record ZooCfg(
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
       ApacheCompatibleValueFallback.resolveZooKeeper(source);
+      SampleDataPaths.resolve(source, file, "dataDir", "dataLogDir");
       ZkDynamicConfigFile.Contents dynamicConfig = ZkDynamicConfigFile.load(file, source);
       ConfigFileDiagnostics diagnostics = source.diagnostics(PRODUCT, null);
       return of(
@@ -128,9 +129,10 @@ public record ZooCfg(
             myId,
             warnings::add);
     ZooTls tls = ZooTls.of(settings);
+    List<ServerLine> ownLine = ensemble == null ? servers : List.of(ensemble.own());
     return new ZooCfg(
         settings,
-        ZooListener.of(settings, ensemble == null ? servers : List.of(ensemble.own()), tls),
+        ZooListener.of(settings, ownLine, tls),
         tls,
         ZooSessions.of(settings),
         ZooLimits.of(settings),
@@ -149,6 +151,6 @@ public record ZooCfg(
         ensemble,
         file,
         text,
-        merger.report(warnings));
+        merger.report(warnings, OverriddenKeys.ofZooKeeper(settings, ownLine)));
   }
 }

@@ -55,8 +55,10 @@ final class ZooCfgSystemPropertyMerger {
   }
 
   /** Returns the startup warnings, including those about unknown keys and keys without effect. */
-  KeyReport report(List<String> warnings) {
-    return new KeyReport(withoutEffect, unknown, warnings);
+  KeyReport report(List<String> warnings, List<String> overridden) {
+    List<String> lines = new ArrayList<>(unknown);
+    lines.addAll(overridden);
+    return new KeyReport(withoutEffect, lines, warnings);
   }
 
   private void addLine(String name, String value) {
@@ -86,9 +88,17 @@ final class ZooCfgSystemPropertyMerger {
         || (name.startsWith(PREFIX) && table.find(name) != null)) {
       if (!values.containsKey(name)) {
         add(name, "-D" + name, value);
+      } else {
+        reportIfOverridden(name, value);
       }
     } else if (name.startsWith(PREFIX)) {
       addPatternKey(name.substring(PREFIX.length()), "-D" + name, value);
+    }
+  }
+
+  private void reportIfOverridden(String property, String value) {
+    if (!value.equals(values.get(property))) {
+      unknown.add(OverriddenKeys.message("-D" + property, property.substring(PREFIX.length())));
     }
   }
 
@@ -109,6 +119,7 @@ final class ZooCfgSystemPropertyMerger {
         || name.startsWith("superUser.")
         || name.startsWith(ConsoleConfig.PREFIX)) {
       values.putIfAbsent(PREFIX + name, value);
+      reportIfOverridden(PREFIX + name, value);
     } else if (name.startsWith("metricsProvider.")) {
       KeyReport.add(withoutEffect, KeyEffect.METRICS, asWritten);
     } else {

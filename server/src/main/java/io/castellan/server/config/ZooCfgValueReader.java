@@ -19,6 +19,7 @@ public final class ZooCfgValueReader {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
       ApacheCompatibleValueFallback.resolveZooKeeper(source);
+      SampleDataPaths.resolve(source, file, "dataDir", "dataLogDir");
     } catch (ConfigException e) {
       throw new ConfigException(file + ": " + e.getMessage());
     }
