@@ -1,6 +1,7 @@
 package io.castellan.server;
 
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
@@ -72,11 +73,14 @@ final class StartupSummary {
     lines.add("Kafka data is in " + logDirs);
   }
 
-  /** Adds the URL of the web console, unless it is null. */
+  /** Adds the URL of the web console, or how to turn it on if that is null. */
   void addConsole(@Nullable String url) {
-    if (url != null) {
-      lines.add("The console is at " + url);
-    }
+    lines.add(
+        url != null
+            ? "The console is at " + url
+            : "The web console is off. To turn it on, set "
+                + ConsoleConfig.LISTENER
+                + "=127.0.0.1:8048");
   }
 
   List<String> lines() {

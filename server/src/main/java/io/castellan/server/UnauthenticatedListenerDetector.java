@@ -14,17 +14,31 @@ import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the listeners that other machines can use without authenticating. */
 final class UnauthenticatedListenerDetector {
-  private final List<String> warnings = new ArrayList<>();
+  private static final String CLIENT_PORT = "The ZooKeeper client port";
+  private static final String KAFKA_LISTENER = "The Kafka listener ";
+
+  private record Open(String listener, HostPort address, String remedy) {
+    String warning() {
+      return listener
+          + " is open to the network without authentication. "
+          + remedy
+          + " address="
+          + address;
+    }
+  }
+
+  private final List<Open> found = new ArrayList<>();
 
   private UnauthenticatedListenerDetector() {}
 
   /**
-   * Returns a warning for each listener, including controller listeners, that other machines can
-   * use without authenticating.
+   * Returns the warnings about the listeners, including controller listeners, that other machines
+   * can use without authenticating.
    */
   static List<String> of(ServerConfig config) {
     UnauthenticatedListenerDetector open = new UnauthenticatedListenerDetector();
@@ -32,22 +46,43 @@ final class UnauthenticatedListenerDetector {
       open.addListeners(
           "The controller listener ", config.kraft().node().listeners().asListenerSettings());
     }
-    open.warnings.addAll(of(config.zooKeeper(), config.broker()));
-    return open.warnings;
-  }
-
-  /** Returns a warning for each listener that other machines can use without authenticating. */
-  static List<String> of(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
-    UnauthenticatedListenerDetector open = new UnauthenticatedListenerDetector();
+    ZooCfg zooKeeper = config.zooKeeper();
+    BrokerConfig broker = config.broker();
     if (zooKeeper != null) {
       open.addClientPorts(zooKeeper);
       open.addAdminServer(zooKeeper.admin());
       open.addQuorumPorts(zooKeeper);
     }
     if (broker != null) {
-      open.addListeners("The Kafka listener ", broker.listeners());
+      open.addListeners(KAFKA_LISTENER, broker.listeners());
     }
-    return open.warnings;
+    return open.warnings();
+  }
+
+  /** The ports for clients share one line, because one decision opens or closes them all. */
+  private List<String> warnings() {
+    List<Open> forClients =
+        found.stream()
+            .filter(
+                open ->
+                    open.listener().equals(CLIENT_PORT)
+                        || open.listener().startsWith(KAFKA_LISTENER))
+            .toList();
+    List<String> warnings = new ArrayList<>();
+    if (forClients.size() > 1) {
+      found.removeAll(forClients);
+      StringJoiner names = new StringJoiner(" and t", "T", "");
+      forClients.forEach(
+          open -> names.add(open.listener().substring(1) + " (" + open.address() + ")"));
+      warnings.add(
+          names
+              + " are open to the network without authentication. Require SASL or client"
+              + " certificates (docs/security.md), or bind them to 127.0.0.1 in "
+              + (forClients.get(0).listener().equals(CLIENT_PORT) ? "clientPortAddress and " : "")
+              + "listeners");
+    }
+    found.forEach(open -> warnings.add(open.warning()));
+    return warnings;
   }
 
   private void addClientPorts(ZooCfg config) {
@@ -57,7 +92,7 @@ final class UnauthenticatedListenerDetector {
     String remedy = "Require SASL with sessionRequireClientSASLAuth, or ";
     if (config.listener().port() >= 0) {
       add(
-          "The ZooKeeper client port",
+          CLIENT_PORT,
           config.listener().host(),
           config.listener().port(),
           remedy + "set clientPortAddress=127.0.0.1");
@@ -129,12 +164,7 @@ final class UnauthenticatedListenerDetector {
 
   private void add(String listener, String host, int port, String remedy) {
     if (!isLoopback(host)) {
-      warnings.add(
-          listener
-              + " is open to the network without authentication. "
-              + remedy
-              + " address="
-              + new HostPort(host.isEmpty() ? "0.0.0.0" : host, port));
+      found.add(new Open(listener, new HostPort(host.isEmpty() ? "0.0.0.0" : host, port), remedy));
     }
   }
 

@@ -175,6 +175,7 @@ class CastellanTest {
               endingWith("ZooKeeper data is in " + directory.resolve("zookeeper")),
               ".* Kafka clients are told to connect to PLAINTEXT://127.0.0.1:[1-9]\\d* .*",
               endingWith("Kafka data is in " + directory.resolve("logs")),
+              ".* The web console is off. To turn it on, set castellan.console.listener=.*",
               ".* Castellan is ready.*"),
           lines(output).stream()
               .filter(line -> line.matches(".*(Castellan| data is in | connect to |started id=).*"))

@@ -155,6 +155,35 @@ class ConfigCheckCommandTest {
     assertEquals(expected, String.join(",", open));
   }
 
+  @Test
+  void openClientPortsOfBothServersShareOneWarning() throws IOException {
+    Path zooCfg =
+        Files.writeString(directory.resolve("zoo.cfg"), "clientPort=2181\ndataDir=" + directory);
+    Path broker =
+        Files.writeString(
+            directory.resolve("broker"), "zookeeper.connect=localhost\nlog.dirs=" + directory);
+
+    assertLinesMatch(
+        List.of(
+            "Warning: The ZooKeeper client port .0.0.0.0:2181. and the Kafka listener PLAINTEXT"
+                + " .0.0.0.0:9092. are open .* in clientPortAddress and listeners",
+            "The configuration is valid, with 1 warning"),
+        ConfigCheckCommand.run(
+            ServerCommandLineOptions.parse(
+                List.of("--zoo-cfg", zooCfg.toString(), "--server-properties", broker.toString())),
+            Map.of(),
+            Map.of()));
+  }
+
+  @Test
+  void namesOverriddenKeysWithTheirLines() throws IOException {
+    assertLinesMatch(
+        List.of(
+            "Warning: .*server.properties: line 4: port is ignored, .* overridden by listeners.*",
+            "The configuration is valid, with 1 warning"),
+        checkBroker("listeners=PLAINTEXT://127.0.0.1:1 port=2"));
+  }
+
   private List<String> checkBroker(String lines) throws IOException {
     String base = "zookeeper.connect=localhost:1 log.dirs=" + directory.resolve("data");
     return check("--server-properties", "server.properties", base + " " + lines);

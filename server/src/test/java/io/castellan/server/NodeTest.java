@@ -35,6 +35,9 @@ import org.junit.jupiter.api.io.TempDir;
 // to keep it running during the block.
 @SuppressWarnings("try")
 class NodeTest {
+  private static final String CONSOLE_HINT =
+      "The web console is off. To turn it on, set castellan.console.listener=127.0.0.1:8048";
+
   @TempDir Path directory;
 
   @Test
@@ -83,13 +86,15 @@ class NodeTest {
           List.of(
               "ZooKeeper clients can connect to 127.0.0.1:" + port,
               "ZooKeeper data is in %s/zookeeper, with the transaction log in %s/txnlog"
-                  .formatted(absolute, absolute)),
+                  .formatted(absolute, absolute),
+              CONSOLE_HINT),
           zooKeeper.startupSummary());
       assertEquals(
           List.of(
               "Kafka clients are told to connect to PLAINTEXT://localhost:%d (advertised.listeners)"
                   .formatted(kafkaPort),
-              "Kafka data is in %s/a, %s/b".formatted(absolute, absolute)),
+              "Kafka data is in %s/a, %s/b".formatted(absolute, absolute),
+              CONSOLE_HINT),
           broker.startupSummary());
     }
   }
@@ -196,7 +201,8 @@ class NodeTest {
               "ZooKeeper data is in " + directory.resolve("member"),
               "Kafka clients are told to connect to PLAINTEXT://127.0.0.1:%d (advertised.listeners)"
                   .formatted(kafkaPort),
-              "Kafka data is in " + logs),
+              "Kafka data is in " + logs,
+              CONSOLE_HINT),
           node.startupSummary());
       Files.move(logs, directory.resolve("gone"));
       Files.writeString(logs, "no directory");
