@@ -233,6 +233,11 @@ lacks_quorum() {
   [[ $(tail -n 1000 "$1" 2>/dev/null | grep -E 'Starting Castellan|Starting leader election|Leader election finished|has shut down' | tail -n 1) == *'Starting leader election'* ]]
 }
 
+# is_catching_up LOG: whether the log shows that the broker is not back in its ISRs yet.
+is_catching_up() {
+  [[ $(tail -n 1000 "$1" 2>/dev/null | grep -E 'Starting Castellan|The broker is (catching up|in sync)' | tail -n 1) == *'catching up'* ]]
+}
+
 # await_start PID READY_FILE LOG SECONDS: like wait_until_ready, but returns 3 if the server keeps waiting for a ZooKeeper quorum.
 # The first member of an ensemble does so until the next one starts, which may well be the caller's next command.
 await_start() {

@@ -581,6 +581,7 @@ need_zoo_cfg() {
     ZOOCFG=$sample
     enter_sample_dir "$sample"
   done
+  find_sample_dir "$ZOOCFG"
 }
 
 # property FILE KEY: the last value of the key, which may end in *, in a properties file. Fails if the server may read another
@@ -613,14 +614,14 @@ property() {
 server_setting() (
   find_java
   ensure_built
-  plain_java $(tool_flags 64m "") ${archive_flags[@]+"${archive_flags[@]}"} -cp "$castellan_jar" \
+  plain_java $(tool_flags 64m "") ${archive_flags[@]+"${archive_flags[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} -cp "$castellan_jar" \
     io.castellan.server.main.ZooKeeperTools setting "$1" "$2"
 )
 
 # zoo_setting FILE KEY: the value that the server uses, from a zoo.cfg or its dynamic file. A plain file needs no JVM.
 zoo_setting() {
   local value
-  if value=$(property "$1" "$2" 2>/dev/null); then
+  if value=$(property "$1" "$2" 2>/dev/null) && [[ -z ${sample_flags[0]:-} || $value != data/* ]]; then
     printf '%s' "$value"
   else
     server_setting "$1" "$2"

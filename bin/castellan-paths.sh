@@ -74,6 +74,22 @@ enter_sample_dir() {
   fi
 }
 
+# find_sample_dir FILE...: sets sample_flags, with which a copy of a sample finds the original's data from any working directory.
+# shellcheck disable=SC2034 # For the scripts that run Java.
+find_sample_dir() {
+  local dir file found=""
+  sample_flags=()
+  # The image and the systemd unit choose a working directory that is meant to hold the data.
+  [ -z "${CASTELLAN_DATA_DIR:-}${STATE_DIRECTORY:-}" ] || return 0
+  for file; do # A pipe can be read only once.
+    [ -f "$file" ] && grep -qsE 'data/(kafka|zookeeper)' -- "$file" && found=yes
+  done
+  [ -n "$found" ] || return 0
+  dir=$(data_parent_dir 2>/dev/null) || return 0
+  # The working directory is better than a temporary one.
+  [[ $dir -ef . || $dir == "${TMPDIR:-/tmp}/castellan-$EUID" ]] || sample_flags=("-Dcastellan.sample.dir=$dir")
+}
+
 # Sets the same variables as find_build does in a checkout.
 # shellcheck disable=SC2034,SC2154 # The variables are shared with castellan-env.sh.
 find_release_build() {

@@ -27,6 +27,8 @@ Environment: KAFKA_HEAP_OPTS, KAFKA_OPTS, KAFKA_JVM_PERFORMANCE_OPTS, KAFKA_GC_L
 JAVA_HOME, LOG_DIR.
 
 A daemon writes $log to LOG_DIR (default: logs/). A foreground server logs to the console, and also to LOG_DIR if it is set.
+
+For the web console, add castellan.console.listener=127.0.0.1:8048 to the file.
 TEXT
 }
 
@@ -57,6 +59,7 @@ for sample in $samples; do
   sample=$CASTELLAN_HOME/config/$sample
   [ "$properties" -ef "$sample" ] && properties=$sample && enter_sample_dir "$sample"
 done
+find_sample_dir "$properties"
 [ -z "${KAFKA_LOG4J_OPTS:-}" ] || say "KAFKA_LOG4J_OPTS is ignored because Castellan uses Logback. Set -Dlogback.configurationFile=FILE in KAFKA_OPTS instead"
 
 find_java
@@ -82,7 +85,7 @@ if [ -n "${JMX_PORT:-}" ]; then
 fi
 options="$options ${KAFKA_GC_LOG_OPTS:-}"
 ensure_built "$options"
-java_command=("$JAVA" $(server_flags) "$jit_command_flag" $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${log_options[@]+"${log_options[@]}"} $options)
+java_command=("$JAVA" $(server_flags) "$jit_command_flag" $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${log_options[@]+"${log_options[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} $options)
 if [ -n "$gc_log" ] && [ -z "${KAFKA_GC_LOG_OPTS:-}" ]; then
   gc_log=$LOG_DIR/$name-gc.log
   case $gc_log in *[:,=]*) gc_log=\"$gc_log\" ;; esac # these separate the parts of -Xlog

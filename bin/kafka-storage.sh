@@ -8,4 +8,6 @@ set -u
 find_java
 ensure_built
 read -r -a flags <<<"$(tool_flags 128m "" | tr '\n' ' ')"
-exec "$JAVA" "${flags[@]}" -cp "${castellan_jar:?}" io.castellan.server.main.KafkaTools storage "$@"
+find_sample_dir "${@#--config=}" # Only the config file among the arguments can match.
+# shellcheck disable=SC2154 # Set by find_sample_dir.
+exec "$JAVA" "${flags[@]}" ${sample_flags[@]+"${sample_flags[@]}"} -cp "${castellan_jar:?}" io.castellan.server.main.KafkaTools storage "$@"

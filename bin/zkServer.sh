@@ -17,6 +17,8 @@ CFG is a path, or a file name in the configuration directory (default: zoo.cfg).
 otherwise conf/ next to bin/. If CFG is a path and conf/ holds no files of yours, it is the directory of CFG. Its java.env and
 zookeeper-env.sh are sourced if present. To begin, copy conf/zoo_sample.cfg to conf/zoo.cfg.
 
+For the web console, add castellan.console.listener=127.0.0.1:8048 to the file.
+
 Environment: ZOOCFGDIR, ZOOCFG, ZOO_LOG_DIR, ZOOPIDFILE, ZK_SERVER_HEAP (MB), SERVER_JVMFLAGS, CLIENT_JVMFLAGS, JVMFLAGS,
 ZOO_DATADIR_AUTOCREATE_DISABLE, JMXDISABLE, JMXPORT, JMXAUTH, JMXSSL, JMXHOSTNAME, JMXLOCALONLY, JAVA_HOME.
 TEXT
@@ -92,7 +94,7 @@ prepare() {
   ensure_built "${jmx_options[*]:-} $options"
   options="$(default_heap 1000m "$options")$options"
   [ -z "${ZOO_DATADIR_AUTOCREATE_DISABLE:-}" ] || options="-Dzookeeper.datadir.autocreate=false $options"
-  java_options=($(server_flags) "$jit_command_flag" $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${jmx_options[@]+"${jmx_options[@]}"} $options)
+  java_options=($(server_flags) "$jit_command_flag" $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${jmx_options[@]+"${jmx_options[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} $options)
   server=(-cp "$castellan_jar" io.castellan.server.main.QuorumPeerMain org.apache.zookeeper.server.quorum.QuorumPeerMain "$ZOOCFG")
 }
 

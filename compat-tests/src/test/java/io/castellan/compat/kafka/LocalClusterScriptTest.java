@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -93,6 +94,36 @@ class LocalClusterScriptTest {
     }
   }
 
+  @Test
+  void killedServerStartsAgainWithThePrintedCommand(@TempDir Path directory) throws Exception {
+    int offset = PortAllocator.offset(PORTS);
+    BinScriptsFixture installation = BinScriptsFixture.create(directory);
+    try (ScriptProcess servers = new ScriptProcess(installation, directory, "ensemble", offset)) {
+      String pid = servers.awaitOutput("(?s)server 2: pid (\\d+).*all servers are ready");
+      assertEquals(3, servers.output().lines().filter(line -> line.contains("console")).count());
+
+      ProcessHandle.of(Long.parseLong(pid)).orElseThrow().destroyForcibly();
+
+      String command = servers.awaitOutput("server 2 .* has stopped.* terminal: (.*)\n");
+      assertTrue(
+          servers.output().lines().allMatch(line -> line.startsWith("castellan: ")),
+          servers.output());
+      ProcessBuilder again = new ProcessBuilder("bash", "-c", "exec " + command);
+      again.environment().put("JAVA_HOME", System.getProperty("java.home"));
+      Process server =
+          again
+              .redirectErrorStream(true)
+              .redirectOutput(directory.resolve("again.out").toFile())
+              .start();
+      try {
+        servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset + 1)::isReady);
+        assertEquals(0, createOrReadZnode(ZOOKEEPER + offset + 1, true));
+      } finally {
+        server.destroyForcibly().waitFor();
+      }
+    }
+  }
+
   /** Creates or reads a znode and returns the error code. */
   private static int createOrReadZnode(int port, boolean create) {
     try (RawZkSession session = RawZkSession.open(port)) {
@@ -142,6 +173,17 @@ class LocalClusterScriptTest {
       builder.environment().put("CASTELLAN_OPTS", "-Xmx192m -XX:TieredStopAtLevel=1");
       script = builder.redirectErrorStream(true).redirectOutput(output.toFile()).start();
       Runtime.getRuntime().addShutdownHook(shutdownHook);
+    }
+
+    String output() throws IOException {
+      return Files.readString(output);
+    }
+
+    /** Waits for the script to print a match, and returns its first group. */
+    String awaitOutput(String regex) throws IOException {
+      Pattern pattern = Pattern.compile(regex);
+      await(() -> pattern.matcher(output()).find());
+      return pattern.matcher(output()).results().findFirst().orElseThrow().group(1);
     }
 
     /** Waits for a condition, failing early if the script exits. */

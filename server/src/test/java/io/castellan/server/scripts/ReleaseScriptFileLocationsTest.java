@@ -65,6 +65,30 @@ class ReleaseScriptFileLocationsTest {
   }
 
   @Test
+  void everyScriptTellsACopyOfASampleWhereTheOriginalsDataIs() throws Exception {
+    String broker =
+        Files.copy(release.home.resolve("config/server.properties"), dir.resolve("k")).toString();
+    String zooCfg = Files.copy(release.home.resolve("config/zoo.cfg"), dir.resolve("z")).toString();
+    String flag = "-Dcastellan.sample.dir=" + release.home;
+    release.environment.put("STATE_DIRECTORY", "");
+    for (List<String> command :
+        List.of(
+            List.of("castellan", "run", "--server-properties", broker),
+            List.of("castellan", "check", "--zoo-cfg", zooCfg),
+            List.of("kafka-server-start.sh", broker),
+            List.of("kafka-storage.sh", "info", "--config=" + broker),
+            List.of("zookeeper-server-start.sh", zooCfg),
+            List.of("zkServer.sh", "start-foreground", zooCfg))) {
+      release.succeed(command.toArray(String[]::new));
+      assertTrue(release.arguments().contains(flag), command::toString);
+    }
+
+    release.environment.put("CASTELLAN_DATA_DIR", "/var/lib/castellan");
+    release.succeed("kafka-server-start.sh", broker);
+    assertFalse(release.arguments().contains(flag), "In the image, the data stays on the volume");
+  }
+
+  @Test
   void storesRuntimeFilesUnderTmpWhenHomeIsUnset() throws Exception {
     release.makeReadOnly();
     release.environment.put("HOME", "");
