@@ -6,7 +6,6 @@ import io.castellan.server.net.BlockingTaskThreadPools;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.handler.codec.DecoderException;
 import io.netty.handler.ssl.ClientAuth;
 import io.netty.handler.ssl.OpenSslContextOption;
 import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
@@ -19,7 +18,6 @@ import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLException;
@@ -36,9 +34,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class BoringSslContext implements AutoCloseable {
   private static final Cleaner CLEANER = Cleaner.create();
-
-  private static final List<String> JDK_KEY_TYPES =
-      List.of("RSA", "EC", "EdDSA", "RSASSA-PSS", "DSA");
 
   /**
    * Bounds the native memory of cached sessions. TLS 1.3 clients hold their sessions in tickets.
@@ -90,7 +85,7 @@ final class BoringSslContext implements AutoCloseable {
    */
   static BoringSslContext create(JdkTlsContext jdk) throws BoringSslUnusableException {
     TlsSettings settings = jdk.settings();
-    Identity identity = identity(jdk.keyManager());
+    Identity identity = identity(jdk);
     checkClientCertificates(jdk);
     ByteBuffer helloRecord = BoringSslParameters.firstRecordOf(jdk.newClientEngine("", 0));
     ClientHello hello = BoringSslParameters.parse(helloRecord);
@@ -116,7 +111,7 @@ final class BoringSslContext implements AutoCloseable {
               .endpointIdentificationAlgorithm(jdk.endpointIdentification(/* ofServers= */ true))
               .build();
       return new BoringSslContext(jdk, identity.type(), serverParameters, server, client);
-    } catch (SSLException | DecoderException | IllegalArgumentException e) {
+    } catch (SSLException | RuntimeException e) {
       ReferenceCountUtil.release(server);
       throw new BoringSslUnusableException("BoringSSL rejects the config (" + e.getMessage() + ")");
     }
@@ -126,21 +121,16 @@ final class BoringSslContext implements AutoCloseable {
    * Returns the key store's only key. The JDK chooses among several keys by the client's server
    * name, signature schemes and cipher suites, which Netty's engine does not fully report.
    */
-  private static Identity identity(@Nullable X509KeyManager keys)
-      throws BoringSslUnusableException {
-    List<String> aliases = new ArrayList<>();
-    for (String type : JDK_KEY_TYPES) {
-      String[] ofType = keys == null ? null : keys.getServerAliases(type, null);
-      aliases.addAll(ofType == null ? List.of() : List.of(ofType));
-    }
+  private static Identity identity(JdkTlsContext jdk) throws BoringSslUnusableException {
+    X509KeyManager keys = jdk.keyManager();
+    List<String> aliases = jdk.aliases();
     if (keys == null || aliases.size() != 1) {
       throw new BoringSslUnusableException(
           "the key store has " + aliases.size() + " usable keys instead of one");
     }
     PrivateKey key = keys.getPrivateKey(aliases.get(0));
     if (key == null || key.getEncoded() == null) {
-      throw new BoringSslUnusableException(
-          "the private key cannot be exported from its store, or its password is wrong");
+      throw new BoringSslUnusableException("the private key cannot be exported from its store");
     }
     List<X509Certificate> chain = List.of(keys.getCertificateChain(aliases.get(0)));
     BoringSslKeyType type = supportedType(chain.get(0));

@@ -63,13 +63,15 @@ final class HostVerifyingTrustManager extends X509ExtendedTrustManager {
       throw new CertificateException(
           "Cannot verify the certificate, because the peer's host is unknown");
     }
-    boolean lenient = names.rules() == TlsSettings.NameRules.ZOOKEEPER_LENIENT;
+    boolean lenient = names.rules() != TlsSettings.NameRules.ZOOKEEPER;
     if (ZkHostnameVerifier.matches(certificate, host, lenient)) {
       return;
     }
     boolean isAddress = NetUtil.createByteArrayFromIpAddressString(host) != null;
     boolean skipped = isAddress && !names.lookedUp();
-    String resolvedHost = skipped ? host : lookUp(host, isAddress);
+    // The JDK's rules do not trust DNS: the certificate must have the name itself.
+    String resolvedHost =
+        skipped || names.rules() == TlsSettings.NameRules.JDK ? host : lookUp(host, isAddress);
     if (resolvedHost.equals(host)
         || !ZkHostnameVerifier.matches(certificate, resolvedHost, lenient)) {
       throw new CertificateException(

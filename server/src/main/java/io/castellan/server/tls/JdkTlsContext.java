@@ -3,6 +3,9 @@ package io.castellan.server.tls;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import io.netty.handler.ssl.SslHandler;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLParameters;
@@ -21,12 +24,41 @@ record JdkTlsContext(
     @Nullable X509KeyManager keyManager,
     X509TrustManager trustManager) {
 
+  private static final List<String> KEY_TYPES = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS", "DSA");
+
+  /** Returns the aliases of the usable keys. */
+  List<String> aliases() {
+    List<String> aliases = new ArrayList<>();
+    for (String type : KEY_TYPES) {
+      String[] ofType = keyManager == null ? null : keyManager.getServerAliases(type, null);
+      aliases.addAll(ofType == null ? List.of() : List.of(ofType));
+    }
+    return aliases;
+  }
+
+  /** Returns the certificate chains of the usable keys. */
+  List<X509Certificate[]> chains() {
+    return keyManager == null
+        ? List.of()
+        : aliases().stream().map(keyManager::getCertificateChain).toList();
+  }
+
+  /**
+   * Returns the context for connections to a host. The JDK refuses to match a name with an
+   * underscore against any certificate, so such a name gets the same check from our own code.
+   */
+  JdkTlsContext forHost(String host) {
+    return host.contains("_") && endpointIdentification(/* ofServers= */ true) != null
+        ? SslContextFactory.withOwnNameCheck(this)
+        : this;
+  }
+
   SslHandler newServerHandler(String clientHost) {
     return new SslHandler(newServerEngine(clientHost), BlockingTaskThreadPools.cpu());
   }
 
   SslHandler newClientHandler(String host, int port) {
-    return new SslHandler(newClientEngine(host, port), BlockingTaskThreadPools.cpu());
+    return new SslHandler(forHost(host).newClientEngine(host, port), BlockingTaskThreadPools.cpu());
   }
 
   SSLEngine newServerEngine(String clientHost) {
@@ -66,12 +98,12 @@ record JdkTlsContext(
 
   /**
    * Returns the endpoint identification algorithm with which the JDK's trust manager verifies the
-   * host names of servers or of clients. Returns null if host names are not verified, or if
-   * ZooKeeper's own verification rules apply instead.
+   * host names of servers or of clients. Returns null if host names are not verified, or if a
+   * {@link HostVerifyingTrustManager} verifies them instead.
    */
   @Nullable String endpointIdentification(boolean ofServers) {
     TlsSettings.Names names = settings.names();
     boolean verifies = ofServers ? names.ofServers() : names.ofClients();
-    return verifies && names.rules() == TlsSettings.NameRules.JDK ? "HTTPS" : null;
+    return verifies && !(trustManager instanceof HostVerifyingTrustManager) ? "HTTPS" : null;
   }
 }

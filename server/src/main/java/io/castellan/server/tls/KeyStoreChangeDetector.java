@@ -5,7 +5,9 @@ import io.castellan.server.config.TlsStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
@@ -56,7 +58,14 @@ final class KeyStoreChangeDetector {
     StringBuilder fingerprint = new StringBuilder();
     for (Path file : files) {
       try {
-        fingerprint.append(Files.getLastModifiedTime(file)).append('/').append(Files.size(file));
+        BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+        // A rename may keep the time and the size, and a corrected owner or mode changes neither.
+        fingerprint.append(
+            Arrays.asList(
+                attributes.lastModifiedTime(),
+                attributes.size(),
+                attributes.fileKey(),
+                Files.isReadable(file)));
       } catch (IOException e) {
         fingerprint.append("gone");
       }

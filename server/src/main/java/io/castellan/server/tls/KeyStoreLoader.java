@@ -2,15 +2,20 @@ package io.castellan.server.tls;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsStore;
+import java.io.ByteArrayInputStream;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.KeyStoreException;
+import java.security.PrivateKey;
 import java.security.UnrecoverableKeyException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
@@ -30,6 +35,9 @@ final class KeyStoreLoader {
   private static final String PEM = "PEM";
   private static final String ALIAS = "key";
 
+  /** Bounds the heap that a wrong path can take. The JDK's own trust store has about 200 KiB. */
+  private static final int MAX_FILE_BYTES = 16 << 20;
+
   private KeyStoreLoader() {}
 
   /** Returns the key managers that present this server's identity. */
@@ -37,6 +45,7 @@ final class KeyStoreLoader {
     try {
       KeyStore keys = openKeys(store);
       char[] password = keyPassword(store).toCharArray();
+      checkKeys(keys, password);
       makeKeysCheapToRead(keys, password);
       factory.init(keys, password);
       return factory.getKeyManagers();
@@ -44,8 +53,34 @@ final class KeyStoreLoader {
       throw invalidStore(
           store,
           "cannot decrypt the private key; its password is wrong or differs from the store's");
-    } catch (IOException | GeneralSecurityException e) {
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw invalidStore(store, reason(e));
+    }
+  }
+
+  /**
+   * Checks that each key belongs to its certificate. The JDK would only notice in every handshake.
+   * Keys with another password are never used, but one key must be readable.
+   */
+  private static void checkKeys(KeyStore keys, char[] password) throws GeneralSecurityException {
+    GeneralSecurityException unusable = new KeyStoreException("the store contains no private key");
+    boolean usable = false;
+    for (String alias : Collections.list(keys.aliases())) {
+      try {
+        if (keys.getKey(alias, password) instanceof PrivateKey key) {
+          if (!(keys.getCertificate(alias) instanceof X509Certificate certificate)) {
+            throw new KeyStoreException(
+                "the private key has no certificate, or the store needs a password to read it");
+          }
+          KeyPairCheck.check(key, certificate);
+          usable = true;
+        }
+      } catch (UnrecoverableKeyException e) {
+        unusable = e;
+      }
+    }
+    if (!usable) {
+      throw unusable;
     }
   }
 
@@ -88,7 +123,7 @@ final class KeyStoreLoader {
         }
       }
       return certificates;
-    } catch (IOException | GeneralSecurityException e) {
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw invalidStore(store, reason(e));
     }
   }
@@ -117,31 +152,52 @@ final class KeyStoreLoader {
   /** Loads the trusted certificates. */
   static KeyStore trustStore(TlsStore store) {
     try {
-      KeyStore trusted;
-      if (type(store).equals(PEM)) {
-        trusted = empty();
-        int count = 0;
-        for (X509Certificate certificate : PemParser.certificates(text(store))) {
-          trusted.setCertificateEntry("trusted-" + count++, certificate);
-        }
-      } else {
-        trusted = load(store, password(store));
-      }
-      if (trusted.size() == 0) {
+      KeyStore trusted =
+          type(store).equals(PEM)
+              ? trusting(PemParser.certificates(text(store)))
+              : load(store, password(store));
+      if (!hasCertificate(trusted)) {
         // Without a password, the JDK silently reads no certificates from a PKCS #12 file.
         throw invalidStore(
             store, "the store contains no certificate, or needs a password to read them");
       }
       return trusted;
-    } catch (IOException | GeneralSecurityException e) {
+    } catch (IOException | GeneralSecurityException | IllegalArgumentException e) {
       throw invalidStore(store, reason(e));
     }
+  }
+
+  static KeyStore trusting(List<X509Certificate> certificates)
+      throws IOException, GeneralSecurityException {
+    KeyStore trusted = empty();
+    for (X509Certificate certificate : certificates) {
+      trusted.setCertificateEntry("trusted-" + trusted.size(), certificate);
+    }
+    return trusted;
+  }
+
+  private static boolean hasCertificate(KeyStore store) throws KeyStoreException {
+    for (String alias : Collections.list(store.aliases())) {
+      if (store.getCertificate(alias) != null) {
+        return true;
+      }
+    }
+    return false;
   }
 
   private static KeyStore fromPem(TlsStore store, String password)
       throws IOException, GeneralSecurityException {
     String text = text(store);
     List<X509Certificate> chain = PemParser.certificates(text);
+    for (int i = 1; i < chain.size(); i++) {
+      if (!chain
+          .get(i - 1)
+          .getIssuerX500Principal()
+          .equals(chain.get(i).getSubjectX500Principal())) {
+        throw new KeyStoreException(
+            "the chain is out of order; list the key's certificate first, then each one's issuer");
+      }
+    }
     KeyStore keys = empty();
     keys.setKeyEntry(
         ALIAS,
@@ -159,16 +215,40 @@ final class KeyStoreLoader {
 
   private static KeyStore load(TlsStore store, String password)
       throws IOException, GeneralSecurityException {
+    byte[] content = read(store.location());
     KeyStore keys = KeyStore.getInstance(type(store));
-    try (InputStream in = Files.newInputStream(Path.of(store.location()))) {
-      keys.load(in, password.isEmpty() ? null : password.toCharArray());
+    try {
+      keys.load(new ByteArrayInputStream(content), password.toCharArray());
+    } catch (IOException e) {
+      if (!password.isEmpty()) {
+        throw e;
+      }
+      // An empty password may also mean that none is given. Unencrypted certificates need none.
+      keys = KeyStore.getInstance(type(store));
+      keys.load(new ByteArrayInputStream(content), null);
     }
     return keys;
   }
 
+  private static byte[] read(String location) throws IOException {
+    Path file = Path.of(location);
+    // Opening a named pipe would block forever. Configs of hardware tokens name /dev/null.
+    if (Files.readAttributes(file, BasicFileAttributes.class).isOther()
+        && !location.equals("/dev/null")) {
+      throw new IOException("not a regular file");
+    }
+    try (InputStream in = Files.newInputStream(file)) {
+      byte[] content = in.readNBytes(MAX_FILE_BYTES + 1);
+      if (content.length > MAX_FILE_BYTES) {
+        throw new IOException("the file is larger than " + MAX_FILE_BYTES + " bytes");
+      }
+      return content;
+    }
+  }
+
   private static String text(TlsStore store) throws IOException {
     return store.pem().isEmpty()
-        ? Files.readString(Path.of(store.location()), StandardCharsets.ISO_8859_1)
+        ? new String(read(store.location()), StandardCharsets.ISO_8859_1)
         : store.pem();
   }
 
@@ -213,6 +293,12 @@ final class KeyStoreLoader {
   private static String reason(Exception e) {
     if (e instanceof NoSuchFileException) {
       return "no such file";
+    }
+    if (e instanceof AccessDeniedException) {
+      return "permission denied";
+    }
+    if (e instanceof EOFException) {
+      return "the file is empty or incomplete";
     }
     if (e.getCause() instanceof UnrecoverableKeyException) {
       return "wrong password";

@@ -30,6 +30,11 @@ public final class ListenerTlsMode {
     this.onPlain = onPlain;
   }
 
+  /** Returns the context that the port's connections use. */
+  public TlsContext context() {
+    return tls;
+  }
+
   /**
    * Appends the TLS handlers to a new connection's pipeline. The protocol handlers must be added
    * afterwards.

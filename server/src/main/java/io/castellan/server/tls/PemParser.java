@@ -27,6 +27,8 @@ final class PemParser {
   private static final Pattern BLOCK =
       Pattern.compile("-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \\1-----");
 
+  private static final Pattern END = Pattern.compile("-----END [^-]+-----");
+
   /**
    * The algorithms to try when decoding a private key, because the PEM header does not say which
    * one the key uses.
@@ -38,6 +40,11 @@ final class PemParser {
   /** Parses all certificates in the PEM text, in the order in which they appear. */
   static List<X509Certificate> certificates(String text)
       throws IOException, GeneralSecurityException {
+    int last = text.lastIndexOf("-----BEGIN");
+    if (last >= 0 && !END.matcher(text).find(last)) {
+      // Ignoring the block would drop an intermediate or a trusted CA from a half-written file.
+      throw new IOException("the last block has no END line, so the text is incomplete");
+    }
     CertificateFactory factory = CertificateFactory.getInstance("X.509");
     List<X509Certificate> certificates = new ArrayList<>();
     Matcher block = BLOCK.matcher(text);
@@ -81,6 +88,17 @@ final class PemParser {
       }
     }
     throw new IOException("no private key found; a -----BEGIN PRIVATE KEY----- block is required");
+  }
+
+  /** Returns a certificate as a PEM block. */
+  static String format(X509Certificate certificate) {
+    try {
+      return "-----BEGIN CERTIFICATE-----\n"
+          + Base64.getMimeEncoder().encodeToString(certificate.getEncoded())
+          + "\n-----END CERTIFICATE-----\n";
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("A parsed certificate has no encoding", e);
+    }
   }
 
   private static byte[] bytes(String base64) throws IOException {

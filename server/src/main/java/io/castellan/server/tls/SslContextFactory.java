@@ -51,6 +51,25 @@ final class SslContextFactory {
     }
   }
 
+  /** Returns a context with the same stores whose trust manager matches host names itself. */
+  static JdkTlsContext withOwnNameCheck(JdkTlsContext jdk) {
+    if (!(jdk.trustManager() instanceof X509ExtendedTrustManager extended)) {
+      return jdk;
+    }
+    TlsSettings settings = jdk.settings();
+    X509TrustManager trust = new HostVerifyingTrustManager(extended, settings.names());
+    SSLContext context = context(settings);
+    try {
+      context.init(
+          jdk.keyManager() == null ? null : new KeyManager[] {jdk.keyManager()},
+          new TrustManager[] {trust},
+          random(settings.algorithms()));
+    } catch (GeneralSecurityException e) {
+      throw new ConfigException(settings.trust().key() + ": " + e.getMessage());
+    }
+    return new JdkTlsContext(settings, context, jdk.keyManager(), trust);
+  }
+
   private static SSLContext context(TlsSettings settings) {
     TlsSettings.Algorithms algorithms = settings.algorithms();
     // If enabled protocols are configured, they take precedence over ssl.protocol, so create a
@@ -126,8 +145,7 @@ final class SslContextFactory {
     throw new GeneralSecurityException("this JVM's trust manager cannot verify host names");
   }
 
-  private static X509TrustManager x509(TrustManagerFactory factory)
-      throws GeneralSecurityException {
+  static X509TrustManager x509(TrustManagerFactory factory) throws GeneralSecurityException {
     for (TrustManager trust : factory.getTrustManagers()) {
       if (trust instanceof X509TrustManager x509) {
         return x509;

@@ -2,6 +2,7 @@ package io.castellan.server.tls;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
+import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -9,11 +10,18 @@ import io.netty.handler.ssl.SslHandler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -35,7 +43,16 @@ public final class TlsContext {
    */
   private record Providers(JdkTlsContext jdk, @Nullable BoringSslContext boringSsl) {}
 
+  /** What a context is used for, which decides how its stores are checked. */
+  private enum Role {
+    CLIENT,
+    SERVER,
+    /** Server and client of the connections between the servers of a cluster. */
+    PEER
+  }
+
   private final TlsSettings settings;
+  private final Role role;
   private final KeyStoreChangeDetector changeDetector;
 
   /** The name of this TLS context in log messages; null if the context never uses BoringSSL. */
@@ -43,11 +60,22 @@ public final class TlsContext {
 
   private volatile Providers providers;
 
-  private TlsContext(TlsSettings settings, @Nullable String endpoint) {
+  private TlsContext(TlsSettings settings, Role role, @Nullable String endpoint) {
+    TlsProvider.checkProperty();
     this.settings = settings;
+    this.role = role;
     this.endpoint = endpoint;
     this.changeDetector = new KeyStoreChangeDetector(settings, RELOAD_CHECK_NANOS);
-    this.providers = load();
+    JdkTlsContext jdk = SslContextFactory.create(settings);
+    checkProtocolsAndCiphers(jdk.sslContext());
+    // The default suites cover every type of key, so most starts need no test handshake.
+    boolean restricted =
+        !settings.cipherSuites().isEmpty()
+            || !(settings.protocols().isEmpty() || settings.protocols().contains("TLSv1.2"));
+    if (role != Role.CLIENT && restricted) {
+      TlsChecks.checkServes(jdk);
+    }
+    this.providers = providersOf(jdk);
   }
 
   /**
@@ -57,24 +85,71 @@ public final class TlsContext {
    *     involved
    */
   public static TlsContext open(TlsSettings settings) {
-    TlsProvider.checkProperty();
-    return new TlsContext(settings, null);
+    return new TlsContext(settings, Role.CLIENT, null);
+  }
+
+  /** Like {@link #open}, for a listening port. Also checks that a handshake is possible. */
+  public static TlsContext openServer(TlsSettings settings) {
+    return new TlsContext(settings, Role.SERVER, null);
   }
 
   /**
-   * Like {@link #open}, for the ports and connections that carry the servers' traffic. They use
-   * BoringSSL if it loads and can follow the config exactly.
+   * Like {@link #openServer}, for the ports and connections that carry the servers' traffic. They
+   * use BoringSSL if it loads and can follow the config exactly.
    *
    * @param endpoint names the listener or the connections in the log
    */
   public static TlsContext openPreferringBoringSsl(TlsSettings settings, String endpoint) {
-    TlsProvider.checkProperty();
-    return new TlsContext(settings, endpoint);
+    return new TlsContext(settings, Role.SERVER, endpoint);
   }
 
-  private Providers load() {
-    JdkTlsContext jdk = SslContextFactory.create(settings);
-    checkProtocolsAndCiphers(jdk.sslContext());
+  /**
+   * Like {@link #openPreferringBoringSsl}, for connections between the servers of a cluster. Store
+   * files with which the servers would reject each other are not reloaded.
+   */
+  public static TlsContext openForPeers(TlsSettings settings, String endpoint) {
+    return new TlsContext(settings, Role.PEER, endpoint);
+  }
+
+  /**
+   * Checks that a port can change from this context to other settings.
+   *
+   * @throws ConfigException if it cannot
+   */
+  public void checkChange(TlsSettings settings) {
+    checkChange(open(settings).providers.jdk(), /* oneAtATime= */ true);
+  }
+
+  private void checkChange(JdkTlsContext next, boolean oneAtATime) {
+    if (role != Role.CLIENT) {
+      TlsChecks.checkServes(next);
+    }
+    TlsChecks.checkExpiry(providers.jdk(), next);
+    if (role == Role.PEER) {
+      TlsChecks.checkPeers(providers.jdk(), next, oneAtATime);
+    }
+  }
+
+  /** Returns, as PEM text, those trusted certificates that vouch for this side's own. */
+  public String ownIssuers() {
+    JdkTlsContext jdk = providers.jdk();
+    return Stream.of(jdk.trustManager().getAcceptedIssuers())
+        .filter(issuer -> TlsChecks.rejection(List.of(issuer), jdk) == null)
+        .map(PemParser::format)
+        .collect(Collectors.joining());
+  }
+
+  /**
+   * Lets clients name a host with an underscore in their ClientHello. The JDK fails such handshakes
+   * unless it ignores server names in the whole process, which is decided at the first handshake.
+   */
+  public static void acceptServerName(String host) {
+    if (host.contains("_") && !EmbeddedModeFlag.isEnabled()) {
+      System.getProperties().putIfAbsent(TlsProvider.IGNORED_EXTENSIONS, TlsProvider.SERVER_NAME);
+    }
+  }
+
+  private Providers providersOf(JdkTlsContext jdk) {
     return new Providers(jdk, endpoint == null ? null : TlsProvider.tryBoringSsl(jdk, endpoint));
   }
 
@@ -134,7 +209,7 @@ public final class TlsContext {
    */
   SslHandler newClientHandler(Channel channel, String host, int port) {
     Providers now = current();
-    return now.boringSsl() == null
+    return now.boringSsl() == null || host.contains("_")
         ? now.jdk().newClientHandler(host, port)
         : now.boringSsl().newClientHandler(channel.alloc(), host, port);
   }
@@ -144,20 +219,42 @@ public final class TlsContext {
     return current().jdk().sslContext();
   }
 
-  /**
-   * Returns the TLS parameters for outgoing connections: protocols, cipher suites and hostname
-   * verification.
-   */
-  public SSLParameters clientParameters() {
-    JdkTlsContext jdk = current().jdk();
-    return jdk.configure(jdk.sslContext().getDefaultSSLParameters(), /* asClient= */ true);
-  }
-
   /** Opens a blocking TLS socket. */
   public Socket socket(String host, int port) throws IOException {
-    JdkTlsContext jdk = current().jdk();
-    SSLSocket socket = (SSLSocket) jdk.sslContext().getSocketFactory().createSocket(host, port);
+    return secure(new Socket(host, port), host, port);
+  }
+
+  /** Starts TLS as the client on a connected socket, which is closed with the result. */
+  public Socket secure(Socket plain, String host, int port) throws IOException {
+    JdkTlsContext jdk = current().jdk().forHost(host);
+    SSLSocket socket =
+        (SSLSocket) jdk.sslContext().getSocketFactory().createSocket(plain, host, port, true);
     socket.setSSLParameters(jdk.configure(socket.getSSLParameters(), /* asClient= */ true));
+    return socket;
+  }
+
+  /** Like {@link #secure}, with the JVM's own stores ({@code javax.net.ssl.*}). */
+  public static Socket secureByDefault(Socket plain, String host, int port) throws IOException {
+    SSLSocket socket =
+        (SSLSocket)
+            ((SSLSocketFactory) SSLSocketFactory.getDefault())
+                .createSocket(plain, host, port, true);
+    if (host.contains("_")) {
+      // See JdkTlsContext.forHost. This call completes the handshake, before any data is sent.
+      socket.startHandshake();
+      X509Certificate certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+      try {
+        if (!ZkHostnameVerifier.matches(certificate, host, /* lenient= */ true)) {
+          throw new SSLPeerUnverifiedException("The certificate does not match the host " + host);
+        }
+      } catch (CertificateParsingException e) {
+        throw new SSLException(e);
+      }
+    } else {
+      SSLParameters parameters = socket.getSSLParameters();
+      parameters.setEndpointIdentificationAlgorithm("HTTPS");
+      socket.setSSLParameters(parameters);
+    }
     return socket;
   }
 
@@ -197,15 +294,18 @@ public final class TlsContext {
   private synchronized void reload() {
     try {
       BoringSslContext replaced = providers.boringSsl();
-      providers = load();
+      JdkTlsContext jdk = SslContextFactory.create(settings);
+      // Files are often replaced on all servers at once, with a new CA.
+      checkChange(jdk, /* oneAtATime= */ false);
+      providers = providersOf(jdk);
       if (replaced != null) {
         replaced.close();
       }
       log.info("Reloaded the TLS key store and trust store files={}", changeDetector);
-    } catch (ConfigException e) {
+    } catch (RuntimeException e) {
       log.error(
-          "Failed to reload the changed TLS stores, continuing with the old ones: {}",
-          e.getMessage());
+          "Failed to reload the changed TLS stores, continuing with the old ones. Correct the files before the next restart: {}",
+          e instanceof ConfigException ? e.getMessage() : e.toString());
     }
   }
 }

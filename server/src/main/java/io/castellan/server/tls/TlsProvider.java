@@ -12,6 +12,8 @@ import org.slf4j.LoggerFactory;
 /** Chooses between BoringSSL and the JDK for one TLS config. */
 final class TlsProvider {
   static final String PROPERTY = "castellan.tls.provider";
+  static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
+  static final String SERVER_NAME = "server_name";
 
   private static final Logger log = LoggerFactory.getLogger(TlsProvider.class);
 
@@ -79,6 +81,10 @@ final class TlsProvider {
   }
 
   private static boolean configuresJdkTls(String property) {
+    if (property.equals(IGNORED_EXTENSIONS)) {
+      // BoringSSL serves only stores with one key, so it has no use for the server name either.
+      return !SERVER_NAME.equals(System.getProperty(property));
+    }
     return (property.startsWith("jdk.tls.") && !COMPATIBLE_PROPERTIES.contains(property))
         || property.startsWith("jsse.")
         || property.equals("javax.net.debug");

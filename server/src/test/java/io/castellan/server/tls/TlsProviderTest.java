@@ -228,13 +228,20 @@ class TlsProviderTest {
           rsa | client.auth=requested | client certificates are optional
           rsa | client.auth=required | client certificates are required
           rsa | client.auth=required truststore.location=$DIR/p521 | the key of the certificate [CN=p521]
-          rsa | key.password=wrong | the private key cannot be exported
           p521 | '' | the key of the certificate [CN=p521]
           ed-signed | '' | the certificate [CN=ed-signed] is signed with Ed25519
           rsa+p256 | '' | the key store has 2 usable keys
           """)
   void logsWhyJdkIsUsed(String keyStore, String config, String reason) {
     assertUsesJdk(settings(keyStore, config), reason);
+  }
+
+  @Test
+  void wrongKeyPasswordIsRefused() {
+    String refusal =
+        assertThrows(ConfigException.class, () -> preferBoringSsl("rsa", "key.password=wrong"))
+            .toString();
+    assertTrue(refusal.contains("cannot decrypt the private key"), refusal);
   }
 
   private static void assertUsesJdk(TlsSettings settings, String reason) {
