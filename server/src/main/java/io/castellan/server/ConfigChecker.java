@@ -123,7 +123,9 @@ final class ConfigChecker {
     }
     warnings.addAll(unusable);
     var unused = BrokerPrometheusAddressParser.parse(System::getProperty);
-    open(config.zooKeeper().tls());
+    if (config.zooKeeper().tls() != null) {
+      TlsContext.open(config.zooKeeper().tls());
+    }
     KafkaRequestResourceLimits.get();
     try {
       checkListeners(config.settings(), config.listeners(), true);
@@ -179,7 +181,7 @@ final class ConfigChecker {
 
   private static void open(@Nullable TlsSettings tls) {
     if (tls != null) {
-      TlsContext.open(tls);
+      TlsContext.openServer(tls);
     }
   }
 

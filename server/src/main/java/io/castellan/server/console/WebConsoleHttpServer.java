@@ -90,7 +90,9 @@ public final class WebConsoleHttpServer implements AutoCloseable {
   public static WebConsoleHttpServer start(ConsoleConfig config, LocalServerStatusProvider servers)
       throws IOException {
     ListenerTlsMode tls =
-        config.tls() == null ? null : new ListenerTlsMode(TlsContext.open(config.tls()), false);
+        config.tls() == null
+            ? null
+            : new ListenerTlsMode(TlsContext.openServer(config.tls()), false);
     WebConsoleHttpServer server = new WebConsoleHttpServer(config, servers);
     try {
       server.listener.complete(

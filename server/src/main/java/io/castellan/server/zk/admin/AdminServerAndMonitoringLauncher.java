@@ -84,7 +84,7 @@ public final class AdminServerAndMonitoringLauncher implements AutoCloseable {
         https == null
             ? null
             : new ListenerTlsMode(
-                TlsContext.open(https.tls()),
+                TlsContext.openServer(https.tls()),
                 https.only() ? null : context.metrics().admin()::onPlaintextConnection));
     resources.add(endpoint);
     adminServer = endpoint;

@@ -47,7 +47,7 @@ public final class QuorumChannelSecurityInitializer implements ChannelSecurityIn
       ZooTls.Quorum tls, @Nullable ZooQuorumSasl sasl, Membership members) throws IOException {
     TlsContext tlsContext =
         tls.speaksTls() || tls.acceptsPlain()
-            ? TlsContext.openPreferringBoringSsl(tls.tls(), "ZooKeeper quorum")
+            ? TlsContext.openForPeers(tls.tls(), "ZooKeeper quorum")
             : null;
     this.outboundTls = tls.speaksTls() ? tlsContext : null;
     this.inboundTls =
