@@ -97,9 +97,7 @@ public record ConsoleAlertConfig(
   private static URI parseUrl(String text) {
     try {
       URI url = new URI(text.strip());
-      boolean isHttp =
-          "http".equalsIgnoreCase(url.getScheme()) || "https".equalsIgnoreCase(url.getScheme());
-      if (isHttp && url.getHost() != null && url.getPort() <= 65535) {
+      if (HttpUrl.of(url) != null) {
         return url;
       }
     } catch (URISyntaxException e) {

@@ -74,7 +74,7 @@ record OAuthBearerConfigResolver(PerListenerConfigResolver keys) {
     }
     boolean valid =
         switch (String.valueOf(url.getScheme()).toLowerCase(Locale.ROOT)) {
-          case "http", "https" -> url.getAuthority() != null;
+          case "http", "https" -> HttpUrl.of(url) != null;
           case "file" -> true;
           default -> false;
         };

@@ -2,34 +2,24 @@ package io.castellan.server.auth.oauth;
 
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.BlockingHttpClient.Response;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.tls.TlsContext;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.ByteBuffer;
+import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
-import java.time.Duration;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.concurrent.CancellationException;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Flow;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLException;
@@ -42,10 +32,14 @@ import org.jspecify.annotations.Nullable;
 final class IdentityProviderEndpoint {
   static final int MAX_RESPONSE_BYTES = 1 << 20;
 
+  private static final int MAX_REDIRECTS = 5;
+
+  /** Some providers serve a key set only as the type that RFC 7517 registers. */
+  private static final String KEY_SET_TYPES =
+      "application/json, application/jwk-set+json, */*;q=0.1";
+
   private final URI url;
-  private final long timeoutMs;
-  private final @Nullable HttpClient http;
-  private volatile CompletableFuture<?> inFlight = CompletableFuture.completedFuture(null);
+  private final BlockingHttpClient http;
   private volatile boolean closed;
 
   /** A failure that a retry cannot fix, such as rejected credentials or a missing file. */
@@ -68,48 +62,63 @@ final class IdentityProviderEndpoint {
    * @param jaas the JAAS section whose {@code ssl.*} options configure https, as in Apache Kafka
    * @throws ConfigException if those options are invalid
    */
-  IdentityProviderEndpoint(
-      URI url, JaasSection jaas, long timeoutMs, HttpClient.Redirect redirect) {
+  IdentityProviderEndpoint(URI url, JaasSection jaas, long timeoutMs) {
     this.url = url;
-    this.timeoutMs = timeoutMs;
-    if (isFile()) {
-      this.http = null;
-      return;
-    }
-    HttpClient.Builder builder =
-        HttpClient.newBuilder()
-            .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(Duration.ofMillis(timeoutMs))
-            .followRedirects(redirect);
     Map<String, String> options = JaasOptions.of(jaas);
+    TlsContext tls = null;
     if ("https".equalsIgnoreCase(url.getScheme())
         && options.keySet().stream().anyMatch(name -> name.startsWith("ssl."))) {
       try {
-        TlsContext tls = TlsContext.open(KafkaClientSecurityConfig.readTls(options));
-        builder.sslContext(tls.sslContext()).sslParameters(tls.clientParameters());
+        tls = TlsContext.open(KafkaClientSecurityConfig.readTls(options));
       } catch (ConfigException e) {
         throw new ConfigException("Invalid option in sasl.jaas.config: " + e.getMessage());
       }
     }
-    this.http = builder.build();
+    this.http = new BlockingHttpClient(tls, timeoutMs, MAX_RESPONSE_BYTES);
   }
 
   boolean isFile() {
     return "file".equalsIgnoreCase(url.getScheme());
   }
 
-  /** Returns the document at the URL. */
+  /** Returns the document at the URL. Follows redirects, but not from https to http. */
   String get() throws IOException {
-    return isFile() ? readFile() : send(newRequest());
+    if (isFile()) {
+      return readFile();
+    }
+    URI next = url;
+    for (int redirects = 0; ; redirects++) {
+      HttpUrl current = parse(next);
+      Response response = send(current, Map.of("Accept", KEY_SET_TYPES), null);
+      String location = response.location();
+      if (response.status() / 100 != 3 || location == null || redirects == MAX_REDIRECTS) {
+        return bodyOf(response);
+      }
+      try {
+        next = next.resolve(location);
+      } catch (IllegalArgumentException e) {
+        throw new PermanentFailure("the provider redirects to an invalid URL");
+      }
+      if (current.secure() && !parse(next).secure()) {
+        throw new PermanentFailure("the provider redirects from https to http");
+      }
+    }
   }
 
-  /** Posts a URL-encoded form and returns the response body. */
+  /**
+   * Posts a URL-encoded form and returns the response body. Follows no redirect, which could send
+   * the client secret to another host.
+   */
   String post(String form, String authorization) throws IOException {
-    return send(
-        newRequest()
-            .header("Authorization", authorization)
-            .header("Content-Type", "application/x-www-form-urlencoded")
-            .POST(HttpRequest.BodyPublishers.ofString(form)));
+    Map<String, String> headers =
+        Map.of(
+            "Accept",
+            "application/json",
+            "Authorization",
+            authorization,
+            "Content-Type",
+            "application/x-www-form-urlencoded");
+    return bodyOf(send(parse(url), headers, form));
   }
 
   /**
@@ -154,45 +163,41 @@ final class IdentityProviderEndpoint {
     if (content.length > MAX_RESPONSE_BYTES) {
       throw tooLarge();
     }
-    return new String(content, StandardCharsets.UTF_8);
+    return withoutBom(new String(content, StandardCharsets.UTF_8));
   }
 
-  private HttpRequest.Builder newRequest() throws IOException {
-    try {
-      return HttpRequest.newBuilder(url).header("Accept", "application/json");
-    } catch (IllegalArgumentException e) {
+  private static HttpUrl parse(URI url) throws PermanentFailure {
+    HttpUrl parsed = HttpUrl.of(url);
+    if (parsed == null) {
       throw new PermanentFailure("the host name or port is invalid");
     }
+    return parsed;
   }
 
-  private String send(HttpRequest.Builder request) throws IOException {
-    CompletableFuture<HttpResponse<String>> future =
-        Objects.requireNonNull(http).sendAsync(request.build(), headers -> new BoundedBody());
-    inFlight = future;
-    if (closed) {
-      future.cancel(true);
-    }
+  private Response send(HttpUrl target, Map<String, String> headers, @Nullable String body)
+      throws IOException {
     try {
-      HttpResponse<String> response = future.get(timeoutMs, TimeUnit.MILLISECONDS);
-      int status = response.statusCode();
-      if (status / 100 == 2) {
-        return response.body();
-      }
-      String problem = "HTTP status " + status + oauthErrorCode(response.body());
-      boolean retriable = status >= 500 || status == 408 || status == 429;
-      throw retriable ? new IOException(problem) : new PermanentFailure(problem);
-    } catch (TimeoutException e) {
-      throw new IOException("no complete response within " + timeoutMs + " ms", e);
-    } catch (ExecutionException e) {
-      throw describe(e.getCause());
-    } catch (CancellationException e) {
-      throw new PermanentFailure("the request was cancelled");
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new PermanentFailure("the request was interrupted");
-    } finally {
-      future.cancel(true);
+      return http.send(target, headers, body);
+    } catch (IOException e) {
+      throw closed ? new PermanentFailure("the request was cancelled") : describe(e);
     }
+  }
+
+  private static String bodyOf(Response response) throws IOException {
+    String body = response.body();
+    if (!response.isSuccess()) {
+      String problem =
+          "HTTP status " + response.status() + (body == null ? "" : oauthErrorCode(body));
+      throw response.isRetriable() ? new IOException(problem) : new PermanentFailure(problem);
+    }
+    if (body == null) {
+      throw tooLarge();
+    }
+    return withoutBom(body);
+  }
+
+  private static String withoutBom(String text) {
+    return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
   /**
@@ -204,17 +209,15 @@ final class IdentityProviderEndpoint {
     return error.find() ? ", " + error.group(1) : "";
   }
 
-  private static IOException describe(@Nullable Throwable failure) {
-    if (failure instanceof PermanentFailure permanent) {
-      return permanent;
-    } else if (failure instanceof ConnectException) {
+  private static IOException describe(IOException failure) {
+    if (failure instanceof ConnectException || failure instanceof UnknownHostException) {
       return new IOException("the host is unknown or refused the connection", failure);
     } else if (failure instanceof SSLException) {
       return new IOException(
           "TLS failed; check the ssl.* options in sasl.jaas.config: " + failure.getMessage(),
           failure);
     }
-    return new IOException(String.valueOf(failure), failure);
+    return failure;
   }
 
   private static PermanentFailure tooLarge() {
@@ -224,54 +227,12 @@ final class IdentityProviderEndpoint {
   /** Aborts the in-flight request to the identity provider, and makes all later requests fail. */
   void close() {
     closed = true;
-    inFlight.cancel(true);
+    http.close();
   }
 
   /** Returns the URL without its user info and query, which may contain secrets. */
   @Override
   public String toString() {
     return url.toString().replaceFirst("//[^/]*@", "//").replaceFirst("\\?.*", "");
-  }
-
-  /** Collects a response body as text, and aborts the response if it is too large. */
-  private static final class BoundedBody implements HttpResponse.BodySubscriber<String> {
-    private final CompletableFuture<String> body = new CompletableFuture<>();
-    private final ByteArrayOutputStream received = new ByteArrayOutputStream();
-    private Flow.@Nullable Subscription subscription;
-
-    @Override
-    public CompletionStage<String> getBody() {
-      return body;
-    }
-
-    @Override
-    public void onSubscribe(Flow.Subscription newSubscription) {
-      subscription = newSubscription;
-      newSubscription.request(Long.MAX_VALUE);
-    }
-
-    @Override
-    public void onNext(List<ByteBuffer> buffers) {
-      for (ByteBuffer buffer : buffers) {
-        if (buffer.remaining() > MAX_RESPONSE_BYTES - received.size()) {
-          body.completeExceptionally(tooLarge());
-          Objects.requireNonNull(subscription).cancel();
-          return;
-        }
-        byte[] bytes = new byte[buffer.remaining()];
-        buffer.get(bytes);
-        received.writeBytes(bytes);
-      }
-    }
-
-    @Override
-    public void onError(Throwable failure) {
-      body.completeExceptionally(failure);
-    }
-
-    @Override
-    public void onComplete() {
-      body.complete(received.toString(StandardCharsets.UTF_8));
-    }
   }
 }

@@ -3,13 +3,12 @@ package io.castellan.server.auth.oauth;
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.OAuthLoginSettings;
+import io.castellan.server.http.BlockingHttpClient;
 import java.io.IOException;
 import java.net.URLEncoder;
-import java.net.http.HttpClient;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.InstantSource;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ThreadLocalRandom;
@@ -48,11 +47,8 @@ final class OAuthTokenRetriever implements AccessToken.Source {
   OAuthTokenRetriever(OAuthLoginSettings settings, JaasSection jaas, InstantSource clock) {
     this.settings = settings;
     this.clock = clock;
-    // Never follow HTTP redirects, because a redirect could send the OAuth client secret to another
-    // host.
-    this.endpoint =
-        new IdentityProviderEndpoint(
-            settings.tokenUrl(), jaas, settings.timeoutMs(), HttpClient.Redirect.NEVER);
+
+    this.endpoint = new IdentityProviderEndpoint(settings.tokenUrl(), jaas, settings.timeoutMs());
     OAuthLoginSettings.Client client = settings.client();
     String id = configOrOption(client.id(), jaas, "clientId");
     String secret = configOrOption(client.secret(), jaas, "clientSecret");
@@ -65,8 +61,7 @@ final class OAuthTokenRetriever implements AccessToken.Source {
               + " .client.secret");
     }
     String credentials = client.urlEncode() ? encode(id) + ":" + encode(secret) : id + ":" + secret;
-    this.authorization =
-        "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
+    this.authorization = BlockingHttpClient.basic(credentials);
     this.form =
         "grant_type=client_credentials" + (scope.isEmpty() ? "" : "&scope=" + encode(scope));
   }

@@ -7,7 +7,6 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.io.IOException;
-import java.net.http.HttpClient;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -68,9 +67,7 @@ final class RefreshingJwks {
       throws IOException {
     this.settings = settings;
     this.clock = clock;
-    this.endpoint =
-        new IdentityProviderEndpoint(
-            settings.jwksUrl(), jaas, FETCH_TIMEOUT_MS, HttpClient.Redirect.NORMAL);
+    this.endpoint = new IdentityProviderEndpoint(settings.jwksUrl(), jaas, FETCH_TIMEOUT_MS);
     try {
       install(IdentityProviderEndpoint.withRetries(settings.backoff(), this::fetch));
     } catch (IOException e) {

@@ -1,20 +1,20 @@
 package io.castellan.server.console.alerts;
 
+import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.console.web.WebConsoleJsonMapper;
+import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.BlockingHttpClient.Response;
 import io.castellan.server.lane.BoundedWorkerPool;
+import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.nio.charset.StandardCharsets;
+import java.net.UnknownHostException;
 import java.time.Duration;
-import java.util.Base64;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -32,17 +32,15 @@ final class WebhookSender implements AutoCloseable {
   static final int MAX_ATTEMPTS = 6;
   static final int MAX_QUEUED = 256;
 
-  private final URI url;
-  private final Duration timeout;
+  private static final Map<String, String> HEADERS =
+      Map.of(
+          "Content-Type", "application/json", "Accept", "*/*", "User-Agent", "castellan-console");
+
+  private final HttpUrl url;
+  private final BlockingHttpClient http;
   private final RetryBackoff backoff;
   private final BoundedWorkerPool worker = new BoundedWorkerPool("console-alerts", 1, MAX_QUEUED);
   private volatile @Nullable String lastFailure;
-
-  /**
-   * Created lazily for the first notification, because creating an HTTP client loads the JDK's TLS
-   * classes.
-   */
-  private volatile @Nullable HttpClient http;
 
   private record Failure(String reason, boolean retriable) {}
 
@@ -52,8 +50,8 @@ final class WebhookSender implements AutoCloseable {
    * @param timeout the limit for one attempt, from connecting to the end of the response
    */
   WebhookSender(URI url, Duration timeout, RetryBackoff backoff) {
-    this.url = url;
-    this.timeout = timeout;
+    this.url = Objects.requireNonNull(HttpUrl.of(url), "not an http or https URL");
+    this.http = new BlockingHttpClient(null, timeout.toMillis(), /* maxBodyBytes= */ 0);
     this.backoff = backoff;
   }
 
@@ -104,54 +102,25 @@ final class WebhookSender implements AutoCloseable {
   }
 
   /** Posts the notification to the webhook once. Returns the failure, or null on success. */
-  private @Nullable Failure post(AlertNotification notification) throws InterruptedException {
-    CompletableFuture<HttpResponse<Void>> response =
-        http().sendAsync(request(notification), HttpResponse.BodyHandlers.discarding());
+  private @Nullable Failure post(AlertNotification notification) {
     try {
-      int status = response.get(timeout.toMillis(), TimeUnit.MILLISECONDS).statusCode();
-      if (status / 100 == 2) {
-        return null;
-      }
-      return new Failure(
-          "HTTP status " + status + (status / 100 == 3 ? "; redirects are not followed" : ""),
-          status >= 500 || status == 408 || status == 429);
-    } catch (TimeoutException e) {
-      return new Failure("no complete response within " + timeout.toMillis() + " ms", true);
-    } catch (ExecutionException e) {
-      return new Failure(describe(e.getCause()), true);
-    } finally {
-      response.cancel(true);
+      Response response = http.send(url, HEADERS, WebConsoleJsonMapper.write(notification));
+      int status = response.status();
+      return response.isSuccess()
+          ? null
+          : new Failure(
+              "HTTP status " + status + (status / 100 == 3 ? "; redirects are not followed" : ""),
+              response.isRetriable());
+    } catch (IOException e) {
+      return new Failure(describe(e), true);
     }
   }
 
-  private HttpRequest request(AlertNotification notification) {
-    HttpRequest.Builder request =
-        HttpRequest.newBuilder(url)
-            .header("Content-Type", "application/json")
-            .header("User-Agent", "castellan-console")
-            .POST(HttpRequest.BodyPublishers.ofString(WebConsoleJsonMapper.write(notification)));
-    if (url.getUserInfo() != null) {
-      byte[] credentials = url.getUserInfo().getBytes(StandardCharsets.UTF_8);
-      request.header("Authorization", "Basic " + Base64.getEncoder().encodeToString(credentials));
+  private static String describe(IOException failure) {
+    if (failure instanceof SocketTimeoutException) {
+      return String.valueOf(failure.getMessage());
     }
-    return request.build();
-  }
-
-  private HttpClient http() {
-    HttpClient client = http;
-    if (client == null) {
-      client =
-          HttpClient.newBuilder()
-              .version(HttpClient.Version.HTTP_1_1)
-              .followRedirects(HttpClient.Redirect.NEVER)
-              .build();
-      http = client;
-    }
-    return client;
-  }
-
-  private static String describe(@Nullable Throwable failure) {
-    if (failure instanceof ConnectException) {
+    if (failure instanceof ConnectException || failure instanceof UnknownHostException) {
       return "the host is unknown or refused the connection";
     }
     return failure instanceof SSLException
@@ -161,6 +130,7 @@ final class WebhookSender implements AutoCloseable {
 
   @Override
   public void close() {
+    http.close();
     worker.close();
   }
 }

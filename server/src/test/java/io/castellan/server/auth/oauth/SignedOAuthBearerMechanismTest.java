@@ -22,7 +22,6 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.URI;
-import java.net.http.HttpClient;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.Key;
@@ -283,14 +282,22 @@ class SignedOAuthBearerMechanismTest {
   }
 
   @Test
+  void keySetRequestAcceptsItsMediaTypeFollowsRedirectsAndDropsAByteOrderMark() throws Exception {
+    String keys = provider.jwks;
+    provider.jwks = "\uFEFF" + keys;
+    JaasSection jaas = JaasSection.parse("KafkaServer", "Module required;");
+    assertEquals(
+        keys, new IdentityProviderEndpoint(URI.create(provider.url("/moved")), jaas, 60_000).get());
+  }
+
+  @Test
   void requestToUnresponsiveEndpointTimesOut() throws Exception {
     try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       IdentityProviderEndpoint endpoint =
           new IdentityProviderEndpoint(
               URI.create("http://127.0.0.1:" + silent.getLocalPort()),
               JaasSection.parse("KafkaServer", "Module required;"),
-              50,
-              HttpClient.Redirect.NEVER);
+              50);
       assertThrows(IOException.class, endpoint::get);
     }
   }

@@ -57,6 +57,14 @@ public final class TestIdentityProvider implements AutoCloseable {
           respond(exchange, code, body);
         });
     server.createContext("/token", this::issueToken);
+    server.createContext(
+        "/moved",
+        exchange -> {
+          boolean accepted =
+              exchange.getRequestHeaders().getFirst("Accept").contains("application/jwk-set+json");
+          exchange.getResponseHeaders().add("Location", "/jwks");
+          respond(exchange, accepted ? 302 : 406, "moved");
+        });
     server.start();
   }
 

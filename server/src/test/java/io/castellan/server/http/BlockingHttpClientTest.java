@@ -1,0 +1,176 @@
+package io.castellan.server.http;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.TlsSettings;
+import io.castellan.server.config.TlsStore;
+import io.castellan.server.tls.TestIdentity;
+import io.castellan.server.tls.TlsContext;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.SocketTimeoutException;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+@Timeout(120)
+class BlockingHttpClientTest {
+  private static final String OK = "HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nbody";
+
+  private final ServerSocket server = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
+  private final ProxySelector proxies = ProxySelector.getDefault();
+  private final BlockingHttpClient client = new BlockingHttpClient(null, 60_000, 10);
+
+  BlockingHttpClientTest() throws IOException {}
+
+  @AfterEach
+  void stop() throws IOException {
+    ProxySelector.setDefault(proxies);
+    server.close();
+  }
+
+  private interface Script {
+    String run(Socket socket) throws IOException;
+  }
+
+  private CompletableFuture<String> serve(Script script) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try (Socket socket = server.accept()) {
+            return script.run(socket);
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        });
+  }
+
+  /** Reads the head of a request, responds, and returns the head. */
+  private static String respond(Socket socket, String response) throws IOException {
+    StringBuilder head = new StringBuilder();
+    for (int c = 0; c >= 0 && head.indexOf("\r\n\r\n") < 0; head.append((char) c)) {
+      c = socket.getInputStream().read();
+    }
+    socket.getOutputStream().write(response.getBytes(StandardCharsets.UTF_8));
+    return head.toString();
+  }
+
+  private static HttpUrl url(String text) {
+    return Objects.requireNonNull(HttpUrl.of(URI.create(text)));
+  }
+
+  private @Nullable String get(BlockingHttpClient from) throws IOException {
+    return from.send(url("http://127.0.0.1:" + server.getLocalPort()), Map.of(), null).body();
+  }
+
+  @Test
+  void parsesHostsThatUriDoesNot() {
+    assertEquals(
+        new HttpUrl(true, new HostPort("a_b", 443), "a_b", "u:p@+", "/?q"),
+        url("https://u:p%40+@a_b?q"));
+    assertEquals(new HostPort("::1", 81), url("http://[::1]:81/").address());
+    assertNull(HttpUrl.of(URI.create("http://a_b:65536/")));
+    assertNull(HttpUrl.of(URI.create("http://a_b:port/")));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        OK,
+        "HTTP/1.0 200 OK\r\n\r\nbody",
+        "HTTP/1.1 103 Early Hints\r\n\r\n" + OK,
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nb\r\n3\r\nody\r\n0\r\n\r\n"
+      })
+  void readsEveryFraming(String response) throws Exception {
+    var unused = serve(socket -> respond(socket, response));
+    assertEquals("body", get(client));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "SSH-2.0\r\n", "HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nbody"})
+  void incompleteResponseFails(String response) {
+    var unused = serve(socket -> respond(socket, response));
+    assertThrows(IOException.class, () -> get(client));
+  }
+
+  @Test
+  void stopsReadingAtTheSizeLimit() throws Exception {
+    var unused = serve(socket -> respond(socket, "HTTP/1.0 200 OK\r\n\r\n" + "x".repeat(11)));
+    assertNull(get(client));
+  }
+
+  @Test
+  void timeLimitCoversTheBody() {
+    var unused =
+        serve(
+            socket -> respond(socket, "HTTP/1.0 200 OK\r\n\r\nb") + socket.getInputStream().read());
+    assertThrows(SocketTimeoutException.class, () -> get(new BlockingHttpClient(null, 200, 10)));
+  }
+
+  @Test
+  void sendsThroughAProxyWithTheUserInfoAsCredentials() throws Exception {
+    ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
+    CompletableFuture<String> head = serve(socket -> respond(socket, OK));
+    client.send(url("http://u:p@my_host:81/keys?a=b"), Map.of(), null);
+    assertTrue(
+        head.get().startsWith("GET http://my_host:81/keys?a=b HTTP/1.1\r\nHost: my_host:81\r\n"),
+        head.get());
+    assertTrue(head.get().contains("Authorization: Basic dTpw\r\n"), head.get());
+  }
+
+  @Test
+  void verifiesAHostWithAnUnderscoreThroughATunnel(@TempDir Path dir) throws Exception {
+    TlsStore store =
+        new TlsStore("ssl", "", "", "", "", "", TestIdentity.create(dir, "-keyalg EC").pem());
+    TlsContext tls =
+        TlsContext.open(
+            new TlsSettings(
+                store,
+                store,
+                List.of(),
+                List.of(),
+                TlsSettings.ClientCertificates.NONE,
+                new TlsSettings.Names(true, false, false),
+                new TlsSettings.Revocation(false, false),
+                false));
+    ProxySelector.setDefault(ProxySelector.of((InetSocketAddress) server.getLocalSocketAddress()));
+    Script tunnel =
+        socket -> {
+          String connect = respond(socket, "HTTP/1.1 200 Connection established\r\n\r\n");
+          respond(tls.sslContext().getSocketFactory().createSocket(socket, null, true), OK);
+          return connect;
+        };
+    BlockingHttpClient trusting = new BlockingHttpClient(tls, 60_000, 10);
+
+    CompletableFuture<String> head = serve(tunnel);
+    assertEquals("body", trusting.send(url("https://my_host/"), Map.of(), null).body());
+    assertTrue(head.get().startsWith("CONNECT my_host:443 "), head.get());
+
+    var unused = serve(tunnel);
+    assertThrows(
+        SSLException.class, () -> trusting.send(url("https://other_host/"), Map.of(), null));
+    unused = serve(tunnel);
+    assertThrows(SSLException.class, () -> client.send(url("https://my_host/"), Map.of(), null));
+  }
+}
