@@ -1,9 +1,7 @@
 package io.castellan.server.config;
 
 import io.netty.util.NetUtil;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -255,12 +253,8 @@ public record ConsoleConfig(
       return new InetSocketAddress(Integer.parseInt(port));
     }
     String host = text.substring(0, colon);
-    try {
-      return new InetSocketAddress(InetAddress.getByName(host), Integer.parseInt(port));
-    } catch (UnknownHostException e) {
-      throw new ConfigException(
-          LISTENER + ": cannot resolve " + host + ". Use a name or an address of this machine");
-    }
+    // A name that does not resolve yet is no config error. It fails to bind, like a port in use.
+    return new InetSocketAddress(host, Integer.parseInt(port));
   }
 
   private static @Nullable TlsSettings tls(Settings settings) {
@@ -348,6 +342,9 @@ public record ConsoleConfig(
 
   /** Returns whether other machines can use the pages and the API without logging in. */
   public boolean isOpenToNetworkWithoutLogin() {
-    return isUiEnabled() && !requiresLogin() && !address.getAddress().isLoopbackAddress();
+    return isUiEnabled()
+        && !requiresLogin()
+        && !address.isUnresolved()
+        && !address.getAddress().isLoopbackAddress();
   }
 }

@@ -36,7 +36,8 @@ public final class BrokerPrometheusAddressParser {
     int port = parsePort(portText);
     InetSocketAddress address =
         host.isEmpty() ? new InetSocketAddress(port) : new InetSocketAddress(host, port);
-    if (address.isUnresolved()) {
+    // A name that does not resolve yet is no config error. It fails to bind, like a port in use.
+    if (address.isUnresolved() && !host.matches("[\\w.-]+")) {
       throw ConfigException.invalid(
           "-D" + HOST_PROPERTY,
           host,

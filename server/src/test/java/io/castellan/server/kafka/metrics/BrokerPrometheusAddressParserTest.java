@@ -48,6 +48,11 @@ class BrokerPrometheusAddressParserTest {
   }
 
   @Test
+  void nameThatDoesNotResolveIsLeftToTheBind() {
+    assertTrue(String.valueOf(parse("9404", "not..yet")).contains("<unresolved>"));
+  }
+
+  @Test
   void hostWithPortIsRejected() {
     String message =
         String.valueOf(
