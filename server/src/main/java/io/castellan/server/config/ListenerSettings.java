@@ -37,6 +37,19 @@ public record ListenerSettings(
    * @throws ConfigException with a one-line message that names the key
    */
   public static ListenerSettings of(Settings settings) {
+    ListenerSettings addresses = addressesOf(settings);
+    Map<String, ListenerSecurity> security = new TreeMap<>();
+    for (Endpoint endpoint : addresses.listeners) {
+      security.put(endpoint.name(), addresses.readSecurity(settings, endpoint.name()));
+    }
+    return addresses.withSecurity(security);
+  }
+
+  /**
+   * Like {@link #of}, but reads no listener's security config. {@link #withSecurity} completes the
+   * result.
+   */
+  public static ListenerSettings addressesOf(Settings settings) {
     Map<String, String> protocols = protocols(settings.getText("listener.security.protocol.map"));
     List<Endpoint> listeners = Endpoint.parseList("listeners", listenersText(settings));
     if (listeners.isEmpty()) {
@@ -46,19 +59,36 @@ public record ListenerSettings(
     checkNames("listeners", listeners);
     checkPorts(listeners);
     List<Endpoint> advertised = advertised(settings, listeners);
-    Map<String, ListenerSecurity> security = new TreeMap<>();
-    for (Endpoint endpoint : listeners) {
-      String name = endpoint.name();
-      security.put(name, ListenerSecurity.of(settings, name, protocol(endpoint, protocols)));
-    }
+    listeners.forEach(endpoint -> protocol(endpoint, protocols));
     String interBroker = interBroker(settings, advertised);
     return new ListenerSettings(
         listeners,
         advertised,
         protocols,
-        Map.copyOf(security),
+        Map.of(),
         interBroker,
         control(settings, advertised, interBroker));
+  }
+
+  /** Reads the security config of one of these listeners. */
+  public ListenerSecurity readSecurity(Settings settings, String listener) {
+    return ListenerSecurity.of(settings, listener, Objects.requireNonNull(protocols.get(listener)));
+  }
+
+  /** Returns a copy with the given security configs, and without the listeners that have none. */
+  public ListenerSettings withSecurity(Map<String, ListenerSecurity> byListener) {
+    return new ListenerSettings(
+        listeners.stream().filter(endpoint -> byListener.containsKey(endpoint.name())).toList(),
+        advertised.stream().filter(endpoint -> byListener.containsKey(endpoint.name())).toList(),
+        protocols,
+        Map.copyOf(byListener),
+        interBroker,
+        control);
+  }
+
+  /** Returns whether brokers or the controller connect to this listener. */
+  public boolean isInternal(String listener) {
+    return listener.equals(interBroker) || listener.equals(control);
   }
 
   private static List<String> listenersText(Settings settings) {
@@ -190,7 +220,7 @@ public record ListenerSettings(
    */
   public boolean keeps(String listener, ListenerSettings updated) {
     return security.containsKey(listener)
-        && updated.security.containsKey(listener)
+        && names(updated.listeners).contains(listener)
         && Objects.equals(protocols.get(listener), updated.protocols.get(listener));
   }
 

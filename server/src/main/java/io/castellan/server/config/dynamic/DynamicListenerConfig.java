@@ -4,6 +4,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigProviderResolver;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.UnsupportedPluginCheck;
@@ -37,6 +38,72 @@ public final class DynamicListenerConfig {
     return ListenerSettings.of(merged);
   }
 
+  /**
+   * Returns the effective listeners without their security config.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static ListenerSettings addressesOf(Settings file, Map<String, String> brokerConfig) {
+    Map<String, String> entries = new TreeMap<>(brokerConfig);
+    entries
+        .keySet()
+        .removeIf(
+            name -> !ADDRESS_KEYS.contains(name) && !ConfigProviderResolver.isProviderKey(name));
+    return ListenerSettings.addressesOf(merged(file, entries));
+  }
+
+  /** Like {@link #addressesOf}, but takes as few values as necessary from server.properties. */
+  public static ListenerSettings usableAddresses(Settings file, Map<String, String> brokerConfig) {
+    Map<String, String> entries = new TreeMap<>(brokerConfig);
+    for (String key :
+        List.of("advertised.listeners", "listeners", "listener.security.protocol.map")) {
+      entries.remove(key);
+      try {
+        return addressesOf(file, entries);
+      } catch (ConfigException stillInvalid) {
+        // Drop the next key too.
+      }
+    }
+    return ListenerSettings.addressesOf(file);
+  }
+
+  /**
+   * Returns the entries that decide one listener's security, so that an invalid entry affects no
+   * other listener.
+   */
+  public static Map<String, String> securityEntries(
+      Map<String, String> brokerConfig, ListenerSettings addresses, String listener) {
+    String prefix = Settings.LISTENER_PREFIX + listener.toLowerCase(Locale.ROOT) + ".";
+    String protocol = addresses.protocols().getOrDefault(listener, "");
+    Map<String, String> entries = listenerEntries(brokerConfig);
+    entries
+        .keySet()
+        .removeIf(
+            name -> {
+              String key = Settings.withoutListener(name);
+              return ADDRESS_KEYS.contains(name)
+                  || (name.startsWith(Settings.LISTENER_PREFIX)
+                      && !(name.startsWith(prefix)
+                          && DynamicBrokerConfigKeys.isPerBrokerOnly(name)))
+                  || (key.startsWith("ssl.") && !protocol.endsWith("SSL"))
+                  || (key.startsWith("sasl.") && !protocol.startsWith("SASL"));
+            });
+    return entries;
+  }
+
+  /**
+   * Returns one listener's effective security config.
+   *
+   * @param entries see {@link #securityEntries}
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static ListenerSecurity securityOf(
+      Settings file, Map<String, String> entries, ListenerSettings addresses, String listener) {
+    Settings merged = merged(file, entries);
+    UnsupportedPluginCheck.reject(merged);
+    return addresses.readSecurity(merged, listener);
+  }
+
   private static Settings merged(Settings file, Map<String, String> brokerConfig) {
     Map<String, String> merged = new TreeMap<>(file.originals());
     ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, brokerConfig);
@@ -63,7 +130,7 @@ public final class DynamicListenerConfig {
    * Returns the dynamic config without the properties that set listener addresses, so that the
    * addresses in server.properties apply.
    */
-  public static Map<String, String> withoutAddresses(Map<String, String> brokerConfig) {
+  private static Map<String, String> withoutAddresses(Map<String, String> brokerConfig) {
     Map<String, String> others = new TreeMap<>(brokerConfig);
     others.keySet().removeAll(ADDRESS_KEYS);
     return others;

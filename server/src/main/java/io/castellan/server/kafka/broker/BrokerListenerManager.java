@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
@@ -10,11 +11,14 @@ import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -180,15 +184,110 @@ final class BrokerListenerManager implements AutoCloseable {
    * @throws IOException if a port cannot be bound; the message names the address
    */
   void checkPortsAvailable(ListenerSettings updated) throws IOException {
-    BoundListeners current = bound;
     for (Endpoint endpoint : updated.listeners()) {
-      boolean alreadyBound =
-          current.open.values().stream()
+      probe(endpoint);
+    }
+  }
+
+  private void probe(Endpoint endpoint) throws IOException {
+    Map<Endpoint, KafkaListener> open = bound.open;
+    if (!open.containsKey(endpoint)) {
+      // If the broker holds the port itself, only the host is in question.
+      boolean held =
+          open.values().stream()
               .anyMatch(listener -> listener.address().getPort() == endpoint.port());
-      if (endpoint.port() != 0 && !alreadyBound) {
-        factory.bind(endpoint).close();
+      factory.bind(held ? new Endpoint(endpoint.name(), endpoint.host(), 0) : endpoint).close();
+    }
+  }
+
+  /**
+   * Binds the listeners at startup. A dynamic address that cannot be bound gives way to the one in
+   * server.properties, if that has the same protocol. Other listeners without one stay closed.
+   *
+   * @throws IOException if a static address or the inter-broker listener cannot be bound
+   */
+  void start(ListenerSettings wanted) throws IOException {
+    ListenerSettings file = bound.settings;
+    List<Endpoint> listeners = new ArrayList<>(wanted.listeners());
+    List<Endpoint> advertised = new ArrayList<>(wanted.advertised());
+    Map<String, ListenerSecurity> security = new HashMap<>(wanted.security());
+    for (Endpoint endpoint : wanted.listeners()) {
+      String name = endpoint.name();
+      try {
+        probe(endpoint);
+      } catch (IOException e) {
+        Endpoint substitute = file.keeps(name, wanted) ? substitute(endpoint, file, wanted) : null;
+        if (file.listeners().contains(endpoint)
+            || (substitute == null && wanted.isInternal(name))) {
+          throw e;
+        }
+        log.error(
+            "Listener {} {}, because its dynamic address is unusable: {}, or correct listeners with kafka-configs.sh",
+            name,
+            substitute == null ? "stays closed" : "uses " + substitute,
+            e.getMessage());
+        if (substitute == null) {
+          security.remove(name);
+        } else {
+          listeners.set(listeners.indexOf(endpoint), substitute);
+          Endpoint fromFile =
+              Objects.requireNonNullElse(named(name, file.advertised()), substitute);
+          boolean sameHost = substitute.host().equals(endpoint.host());
+          advertised.replaceAll(
+              old ->
+                  old.name().equals(name)
+                      ? new Endpoint(name, sameHost ? old.host() : fromFile.host(), fromFile.port())
+                      : old);
+        }
       }
     }
+    reconfigure(
+        new ListenerSettings(
+                listeners,
+                advertised,
+                wanted.protocols(),
+                security,
+                wanted.interBroker(),
+                wanted.control())
+            .withSecurity(security));
+  }
+
+  /** Returns the static address of a listener, or null if it cannot be bound either. */
+  private @Nullable Endpoint substitute(
+      Endpoint dynamic, ListenerSettings file, ListenerSettings wanted) {
+    Endpoint fromFile = Objects.requireNonNull(named(dynamic.name(), file.listeners()));
+    int port = fromFile.port();
+    if (port != 0
+        && wanted.listeners().stream()
+            .anyMatch(other -> other.port() == port && !other.equals(dynamic))) {
+      return null;
+    }
+    // The dynamic host may be what keeps the listener off other networks, so all interfaces are
+    // the last resort, and only for a listener that the broker cannot run without.
+    boolean allInterfaces = List.of("", "0.0.0.0", "::").contains(fromFile.host());
+    List<Endpoint> candidates = new ArrayList<>();
+    if (allInterfaces) {
+      candidates.add(new Endpoint(dynamic.name(), dynamic.host(), port));
+    }
+    if (!allInterfaces || wanted.isInternal(dynamic.name())) {
+      candidates.add(fromFile);
+    }
+    for (Endpoint candidate : candidates) {
+      try {
+        probe(candidate);
+        return candidate;
+      } catch (IOException e) {
+        log.debug("Cannot bind a substitute address either: {}", e.getMessage());
+      }
+    }
+    return null;
+  }
+
+  private static @Nullable Endpoint named(String name, List<Endpoint> endpoints) {
+    return endpoints.stream()
+        .filter(endpoint -> endpoint.name().equals(name))
+        .findAny()
+        .orElse(null);
   }
 
   private static List<BrokerEndpoint> advertised(

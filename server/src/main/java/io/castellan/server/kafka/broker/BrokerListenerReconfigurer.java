@@ -15,6 +15,7 @@ import io.castellan.server.lane.ScheduledTaskHandle;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -41,11 +42,15 @@ final class BrokerListenerReconfigurer implements ListenerConfigValidator {
    */
   private static final int METADATA_WAIT_MS = 5_000;
 
+  /** How often an unusable config is tried again. A file, a port or a name may have come back. */
+  private static final int RETRY_MS = 60_000;
+
   private final ListenerSecurityManager security;
   private final BrokerListenerManager listeners;
   private final BrokerLifecycle lifecycle;
   private final AdvertisedListenerChecker advertisedChecker;
   private final Lane lane;
+  private @Nullable ScheduledTaskHandle retry;
 
   /**
    * Creates the object that applies dynamic listener config changes.
@@ -87,19 +92,29 @@ final class BrokerListenerReconfigurer implements ListenerConfigValidator {
 
   /** Applies a change to this broker's dynamic config. Failures are logged. */
   void reconfigure(Map<String, String> dynamicConfig) {
-    ListenerSettings current = listeners.settings();
-    ListenerSettings updated = security.update(dynamicConfig);
-    if (updated == null || isSame(current, updated)) {
-      return;
+    if (retry != null) {
+      retry.cancel();
+      retry = null;
     }
-    List<KafkaListener> removed;
     try {
-      removed = listeners.reconfigure(updated);
+      apply(security.update(dynamicConfig));
+      if (!security.isDegraded()) {
+        return;
+      }
     } catch (IOException e) {
       log.error(
           "Failed to reconfigure the listeners; keeping the previous ones: {}", e.getMessage());
+    } catch (RuntimeException e) {
+      log.error("Failed to reconfigure the listeners", e);
+    }
+    retry = lane.schedule(RETRY_MS, () -> reconfigure(dynamicConfig));
+  }
+
+  private void apply(ListenerSettings updated) throws IOException {
+    if (isSame(listeners.settings(), updated)) {
       return;
     }
+    List<KafkaListener> removed = listeners.reconfigure(updated);
     lifecycle.updateRegistration();
     lifecycle
         .metadataCache()

@@ -141,7 +141,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
    */
   BrokerListenerReconfigurer applyDynamicConfig(BrokerLifecycle lifecycle, Lane maintenanceLane)
       throws Exception {
-    listeners.reconfigure(
+    listeners.start(
         listenerSecurity.initialize(
             await(
                 listenerSecurity.readDynamicConfig(

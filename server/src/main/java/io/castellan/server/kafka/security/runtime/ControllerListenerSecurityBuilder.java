@@ -46,7 +46,8 @@ public final class ControllerListenerSecurityBuilder {
    * @throws ConfigException if the config is invalid; the message names the key
    */
   public ListenerAuthConfig accepting(String listener) throws IOException {
-    return factory.forListener(listener, listeners.security(listener));
+    return factory.forListener(
+        listener, listeners.security(listener), listeners.isInternal(listener));
   }
 
   /**

@@ -70,10 +70,12 @@ public final class ListenerSecurityFactory {
   /**
    * Builds the TLS and SASL setup of one listener. The caller must close its SASL config.
    *
+   * @param internal whether the other servers of the cluster connect to it
    * @throws ConfigException if the config is invalid; the message names the key
    * @throws IOException if a file cannot be read or a login fails
    */
-  ListenerAuthConfig forListener(String name, ListenerSecurity security) throws IOException {
+  ListenerAuthConfig forListener(String name, ListenerSecurity security, boolean internal)
+      throws IOException {
     SslPrincipalMapper principalMapper;
     try {
       principalMapper = SslPrincipalMapper.parse(security.subjectNames());
@@ -82,15 +84,19 @@ public final class ListenerSecurityFactory {
     }
     ListenerSecurity.Sasl sasl = security.sasl();
     return new ListenerAuthConfig(
-        security.tls() == null ? null : tlsMode(name, security.tls()),
+        security.tls() == null ? null : tlsMode(name, security.tls(), internal),
         principalMapper,
         sasl == null ? null : createSaslMechanisms(name, sasl));
   }
 
   /** Builds the TLS setup of one listener. */
-  static ListenerTlsMode tlsMode(String listener, TlsSettings tls) {
+  static ListenerTlsMode tlsMode(String listener, TlsSettings tls, boolean internal) {
+    String endpoint = "listener " + listener;
     return new ListenerTlsMode(
-        TlsContext.openPreferringBoringSsl(tls, "listener " + listener), false);
+        internal
+            ? TlsContext.openForPeers(tls, endpoint)
+            : TlsContext.openPreferringBoringSsl(tls, endpoint),
+        false);
   }
 
   /**
@@ -108,8 +114,7 @@ public final class ListenerSecurityFactory {
     TlsContext tls =
         security.tls() == null
             ? null
-            : TlsContext.openPreferringBoringSsl(
-                security.tls(), "connections to listener " + listener);
+            : TlsContext.openForPeers(security.tls(), "connections to listener " + listener);
     ListenerSecurity.Sasl sasl = security.sasl();
     if (sasl == null) {
       return new OutboundBrokerChannelSecurityInitializer(tls, null, 0, codecs);

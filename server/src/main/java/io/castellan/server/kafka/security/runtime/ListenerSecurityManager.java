@@ -14,6 +14,7 @@ import io.castellan.server.config.dynamic.AllowedCertificateChanges;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
+import io.castellan.server.config.dynamic.ListenerFallbacks;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import io.castellan.server.net.ChannelSecurityInitializer;
@@ -23,12 +24,18 @@ import io.castellan.server.tls.TlsContext;
 import io.netty.channel.Channel;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
+import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +51,8 @@ import org.slf4j.LoggerFactory;
 public final class ListenerSecurityManager implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ListenerSecurityManager.class);
 
+  private static final String REMEDY = "Correct or delete the value with kafka-configs.sh";
+
   private final Settings staticConfig;
   private final DynamicConfigPasswordCipher passwords;
   private final ListenerSecurityFactory securityFactory;
@@ -54,12 +63,15 @@ public final class ListenerSecurityManager implements AutoCloseable {
   private volatile ListenerSettings settings;
   private boolean initialized;
 
+  /** The listeners that do not follow their dynamic config, because it is unusable. */
+  private final Set<String> degraded = ConcurrentHashMap.newKeySet();
+
   /**
    * Configures security from server.properties alone.
    *
-   * @throws ConfigException if the config is invalid and no password encoder secret is set; the
-   *     message names the key. With a secret, validation waits for the dynamic config in ZooKeeper,
-   *     which may supply missing passwords
+   * @throws ConfigException if the config is invalid on a new broker without a password encoder
+   *     secret; the message names the key. Otherwise validation waits for the dynamic config in
+   *     ZooKeeper, which may supply passwords or name other files
    */
   public ListenerSecurityManager(
       BrokerConfig config, ListenerSecurityFactory securityFactory, Codecs codecs)
@@ -69,13 +81,22 @@ public final class ListenerSecurityManager implements AutoCloseable {
     this.securityFactory = securityFactory;
     this.codecs = codecs;
     this.settings = config.listeners();
+    settings.advertised().forEach(endpoint -> TlsContext.acceptServerName(endpoint.host()));
     try {
-      configureAll();
+      for (Endpoint endpoint : settings.listeners()) {
+        open(endpoint.name(), settings.security(endpoint.name()), settings);
+      }
       initialized = true;
     } catch (ConfigException e) {
       if (!passwords.hasSecret()) {
-        close();
-        throw e;
+        if (config.logs().dirs().stream()
+            .noneMatch(dir -> Files.exists(dir.resolve("meta.properties")))) {
+          close();
+          throw e;
+        }
+        log.warn(
+            "{}. Startup will fail unless a dynamic broker config replaces this value",
+            e.getMessage());
       }
     } catch (IOException e) {
       close();
@@ -83,17 +104,27 @@ public final class ListenerSecurityManager implements AutoCloseable {
     }
   }
 
-  private void configureAll() throws IOException {
-    for (Endpoint endpoint : settings.listeners()) {
-      String name = endpoint.name();
-      closeSasl(authConfigs.put(name, securityFactory.forListener(name, settings.security(name))));
+  /** Sets up a listener from scratch. Nothing changes if that fails. */
+  private void open(String name, ListenerSecurity security, ListenerSettings addresses)
+      throws IOException {
+    ListenerAuthConfig authConfig =
+        securityFactory.forListener(name, security, addresses.isInternal(name));
+    try {
+      if (addresses.isInternal(name)) {
+        interBrokerSecurity.put(name, outgoing(name, security, addresses, /* logInNow= */ true));
+      }
+    } catch (IOException | RuntimeException e) {
+      closeSasl(authConfig);
+      throw e;
     }
-    for (String name : Set.copyOf(List.of(settings.interBroker(), settings.control()))) {
-      interBrokerSecurity.put(
-          name,
-          ListenerSecurityFactory.forInterBrokerConnections(
-              staticConfig, settings, name, codecs, /* logInNow= */ true));
-    }
+    closeSasl(authConfigs.put(name, authConfig));
+  }
+
+  private ChannelSecurityInitializer outgoing(
+      String name, ListenerSecurity security, ListenerSettings addresses, boolean logInNow)
+      throws IOException {
+    return ListenerSecurityFactory.forInterBrokerConnections(
+        staticConfig, addresses.withSecurity(Map.of(name, security)), name, codecs, logInNow);
   }
 
   /**
@@ -132,32 +163,152 @@ public final class ListenerSecurityManager implements AutoCloseable {
    * Applies this broker's dynamic config at startup, before the first connection is accepted.
    *
    * @return the listeners that the broker should open
-   * @throws ConfigException if the config is invalid; the message names the key
+   * @throws ConfigException if server.properties is invalid, or the inter-broker listener has no
+   *     usable config; the message names the key
    */
   public ListenerSettings initialize(Map<String, String> stored) throws IOException {
     Map<String, String> dynamicConfig = decrypt(stored);
-    ListenerSettings updated;
+    ListenerSettings addresses =
+        addresses(
+            dynamicConfig,
+            () -> DynamicListenerConfig.usableAddresses(staticConfig, dynamicConfig));
+    Map<String, ListenerSecurity> usable = new HashMap<>();
+    for (Endpoint endpoint : addresses.listeners()) {
+      String name = endpoint.name();
+      Map<String, String> entries =
+          DynamicListenerConfig.securityEntries(dynamicConfig, addresses, name);
+      boolean isStatic = settings.keeps(name, addresses);
+      try {
+        ListenerSecurity security =
+            DynamicListenerConfig.securityOf(staticConfig, entries, addresses, name);
+        if (!(initialized && isStatic && security.equals(settings.security(name)))) {
+          open(name, security, addresses);
+        }
+        usable.put(name, security);
+      } catch (IOException | RuntimeException e) {
+        if (isStatic && entries.isEmpty()) {
+          throw e;
+        }
+        openFallback(name, entries, addresses, e).ifPresent(security -> usable.put(name, security));
+      }
+    }
+    return adopt(addresses.withSecurity(usable));
+  }
+
+  private ListenerSettings addresses(
+      Map<String, String> dynamicConfig, Supplier<ListenerSettings> fallback) {
     try {
-      updated = DynamicListenerConfig.of(staticConfig, dynamicConfig);
+      return DynamicListenerConfig.addressesOf(staticConfig, dynamicConfig);
     } catch (ConfigException e) {
-      // The config is invalid, possibly because of the listener addresses in the dynamic config, so
-      // retry without them. If the retry fails too, startup fails.
-      updated =
-          DynamicListenerConfig.of(
-              staticConfig, DynamicListenerConfig.withoutAddresses(dynamicConfig));
+      ListenerSettings addresses = fallback.get();
       log.error(
-          "Ignoring invalid listener addresses in ZooKeeper and using those in server.properties:"
-              + " {}",
-          BrokerConfigLayers.redactedMessage(e, staticConfig, List.of(dynamicConfig)));
+          "Ignoring invalid listener addresses in the dynamic broker config: {}. {} listeners={}",
+          describe(e, dynamicConfig),
+          REMEDY,
+          addresses.listeners());
+      return addresses;
     }
-    boolean upToDate = initialized && updated.security().equals(settings.security());
+  }
+
+  /**
+   * Opens a listener whose dynamic config is unusable with values from server.properties, if that
+   * admits nobody else.
+   *
+   * @return empty if the listener must stay closed, which an inter-broker listener cannot
+   */
+  private Optional<ListenerSecurity> openFallback(
+      String name, Map<String, String> entries, ListenerSettings addresses, Exception problem)
+      throws IOException {
+    degraded.add(name);
+    // An I/O failure means that a service such as an identity provider is down, not a bad value.
+    IOException outage = problem instanceof IOException e ? e : null;
+    for (Iterator<Map<String, String>> fallbacks = ListenerFallbacks.of(entries).iterator();
+        outage == null && fallbacks.hasNext(); ) {
+      Map<String, String> fallback = fallbacks.next();
+      Set<String> ignored = new TreeSet<>(entries.keySet());
+      ignored.removeIf(key -> Objects.equals(entries.get(key), fallback.get(key)));
+      try {
+        ListenerSecurity security =
+            DynamicListenerConfig.securityOf(staticConfig, fallback, addresses, name);
+        if (ignored.stream().anyMatch(ListenerFallbacks::isTrustKey)) {
+          security = withNarrowTrust(security, addresses.isInternal(name));
+        }
+        open(name, security, addresses);
+        log.error(
+            "Listener {} runs without its dynamic configs {}, because they are unusable: {}. {}",
+            name,
+            ignored,
+            describe(problem, entries),
+            REMEDY);
+        return Optional.of(security);
+      } catch (IOException e) {
+        outage = e;
+      } catch (RuntimeException e) {
+        log.debug("A fallback is unusable too listener={} without={}", name, ignored);
+      }
+    }
+    if (!addresses.isInternal(name)) {
+      log.error(
+          "Listener {} stays closed, because its dynamic config is unusable and server.properties"
+              + " has no safe substitute: {}. {}",
+          name,
+          describe(problem, entries),
+          REMEDY);
+      return Optional.empty();
+    }
+    if (outage != null) {
+      throw outage;
+    }
+    throw new ConfigException(
+        "The dynamic config of the inter-broker listener %s is unusable, and server.properties has no safe substitute: %s"
+            .formatted(name, describe(problem, entries)));
+  }
+
+  /**
+   * Makes the static trust store safe to use in place of a dynamic one, which may have dropped an
+   * issuer on purpose. Brokers had to trust the issuer of their own certificate in any case.
+   *
+   * @throws ConfigException if no issuer is known to be trusted
+   */
+  private static ListenerSecurity withNarrowTrust(ListenerSecurity security, boolean internal) {
+    TlsSettings tls = Objects.requireNonNull(security.tls());
+    if (!internal && tls.clientCertificates() == TlsSettings.ClientCertificates.NONE) {
+      return security;
+    }
+    String issuers = internal ? TlsContext.open(tls).ownIssuers() : "";
+    if (issuers.isEmpty()) {
+      throw new ConfigException("The static trust store may admit other clients");
+    }
+    TlsStore trust = new TlsStore(tls.trust().key(), "", "PEM", "", "", "", issuers);
+    return new ListenerSecurity(
+        new TlsSettings(
+            tls.keys(),
+            trust,
+            tls.protocols(),
+            tls.cipherSuites(),
+            tls.clientCertificates(),
+            tls.names(),
+            tls.revocation(),
+            tls.reloads(),
+            tls.algorithms()),
+        security.subjectNames(),
+        security.sasl());
+  }
+
+  private ListenerSettings adopt(ListenerSettings updated) {
     settings = updated;
-    if (!upToDate) {
-      configureAll();
-      closeRemovedListeners();
-      initialized = true;
-    }
+    closeRemovedListeners();
+
     return updated;
+  }
+
+  private String describe(Exception problem, Map<String, String> dynamicConfig) {
+    return BrokerConfigLayers.redactedMessage(problem, staticConfig, List.of(dynamicConfig));
+  }
+
+  /** Returns whether a listener does not follow its dynamic config, so that a retry may help. */
+  public boolean isDegraded() {
+    return !degraded.isEmpty();
   }
 
   /**
@@ -167,47 +318,61 @@ public final class ListenerSecurityManager implements AutoCloseable {
    * it was written to ZooKeeper, so the parts of the combined change that can take effect are
    * applied.
    *
-   * @return the listeners that the broker should have; null if the config is invalid, in which case
-   *     the error is logged and nothing changes
+   * @return the listeners that the broker should have. An open listener whose new config is
+   *     unusable keeps its current one
    */
-  public @Nullable ListenerSettings update(Map<String, String> stored) {
+  public ListenerSettings update(Map<String, String> stored) {
     Map<String, String> dynamicConfig = decrypt(stored);
-    try {
-      ListenerSettings updated = DynamicListenerConfig.of(staticConfig, dynamicConfig);
-      for (Endpoint endpoint : updated.listeners()) {
-        String name = endpoint.name();
-        if (settings.keeps(name, updated)) {
-          reloadKeyStore(name, updated);
+    ListenerSettings addresses = addresses(dynamicConfig, () -> settings);
+    degraded.removeIf(
+        name -> addresses.listeners().stream().noneMatch(endpoint -> endpoint.name().equals(name)));
+    Map<String, ListenerSecurity> usable = new HashMap<>();
+    for (Endpoint endpoint : addresses.listeners()) {
+      String name = endpoint.name();
+      Map<String, String> entries =
+          DynamicListenerConfig.securityEntries(dynamicConfig, addresses, name);
+      boolean isOpen = settings.keeps(name, addresses);
+      try {
+        ListenerSecurity security =
+            DynamicListenerConfig.securityOf(staticConfig, entries, addresses, name);
+        if (isOpen) {
+          reloadKeyStore(name, security, addresses);
         } else {
-          closeSasl(
-              authConfigs.put(name, securityFactory.forListener(name, updated.security(name))));
+          open(name, security, addresses);
+        }
+        usable.put(name, security);
+        degraded.remove(name);
+      } catch (IOException | RuntimeException e) {
+        degraded.add(name);
+        log.error(
+            "Listener {} {}, because its dynamic config is unusable: {}. {}",
+            name,
+            isOpen ? "keeps its previous config" : "stays closed",
+            describe(e, entries),
+            REMEDY);
+        if (isOpen) {
+          usable.put(name, settings.security(name));
+        } else if (addresses.isInternal(name)) {
+          return settings;
         }
       }
-      settings = updated;
-      closeRemovedListeners();
-      return updated;
-    } catch (ConfigException | IOException e) {
-      log.error(
-          "Invalid dynamic listener config; keeping the previous config: {}",
-          BrokerConfigLayers.redactedMessage(e, staticConfig, List.of(dynamicConfig)));
-      return null;
     }
+    return adopt(addresses.withSecurity(usable));
   }
 
-  private void reloadKeyStore(String name, ListenerSettings updated) throws IOException {
-    TlsSettings tls = updated.security(name).tls();
+  private void reloadKeyStore(String name, ListenerSecurity security, ListenerSettings addresses)
+      throws IOException {
+    TlsSettings tls = security.tls();
     if (tls != null && !tls.equals(settings.security(name).tls())) {
-      ListenerTlsMode tlsMode = ListenerSecurityFactory.tlsMode(name, tls);
-      authConfigs.computeIfPresent(name, (listenerName, authConfig) -> authConfig.withTls(tlsMode));
-      if (interBrokerSecurity.containsKey(name)) {
-        interBrokerSecurity.put(
-            name,
-            ListenerSecurityFactory.forInterBrokerConnections(
-                staticConfig, updated, name, codecs, /* logInNow= */ false));
+      ListenerTlsMode tlsMode =
+          ListenerSecurityFactory.tlsMode(name, tls, addresses.isInternal(name));
+      if (addresses.isInternal(name)) {
+        interBrokerSecurity.put(name, outgoing(name, security, addresses, /* logInNow= */ false));
       }
+      authConfigs.computeIfPresent(name, (listenerName, authConfig) -> authConfig.withTls(tlsMode));
       log.info("Reloaded TLS config listener={} keystore={}", name, tls.keys());
     }
-    if (!Objects.equals(updated.security(name).sasl(), settings.security(name).sasl())) {
+    if (!Objects.equals(security.sasl(), settings.security(name).sasl())) {
       log.warn(
           "The SASL config of a listener changed; restart the broker to apply it listener={}",
           name);
@@ -218,29 +383,37 @@ public final class ListenerSecurityManager implements AutoCloseable {
    * Checks that the security config of the listeners is usable. Callable from any thread that may
    * block on file I/O.
    *
-   * @param open the listeners that are already open, for which only the key stores can change
+   * @param open the listeners that are already open. Their SASL config is checked too, because the
+   *     next start applies it
    * @throws ConfigException if the config is invalid; the message names the key
    * @throws IOException if a file cannot be read or a login fails
    */
   public void validate(ListenerSettings listeners, Set<String> open) throws IOException {
     for (Map.Entry<String, ListenerSecurity> listener : listeners.security().entrySet()) {
-      TlsSettings tls = listener.getValue().tls();
-      if (!open.contains(listener.getKey())) {
-        closeSasl(securityFactory.forListener(listener.getKey(), listener.getValue()));
-      } else if (tls != null) {
-        TlsContext.open(tls);
-        checkKeystoreUpdate(listener.getKey(), tls.keys());
+      String name = listener.getKey();
+      ListenerSecurity next = listener.getValue();
+      ListenerSecurity current = open.contains(name) ? settings.security().get(name) : null;
+      if (current == null
+          || !Objects.equals(current.sasl(), next.sasl())
+          || !current.subjectNames().equals(next.subjectNames())) {
+        closeSasl(securityFactory.forListener(name, next, listeners.isInternal(name)));
+        if (listeners.isInternal(name)) {
+          var unused = outgoing(name, next, listeners, /* logInNow= */ false);
+        }
+      }
+      if (current != null && current.tls() != null && next.tls() != null) {
+        checkTlsChange(name, current.tls(), next.tls());
       }
     }
   }
 
-  private void checkKeystoreUpdate(String listener, TlsStore next) {
-    ListenerSecurity security = settings.security().get(listener);
-    TlsSettings current = security == null ? null : security.tls();
-    if (current != null && !current.keys().equals(next)) {
+  private void checkTlsChange(String listener, TlsSettings current, TlsSettings next) {
+    // A degraded listener has a stand-in certificate, whose names the right one need not keep.
+    if (!current.keys().equals(next.keys()) && !degraded.contains(listener)) {
       KeystoreUpdateValidator.check(
-          current.keys(), next, AllowedCertificateChanges.allowed(staticConfig, listener));
+          current.keys(), next.keys(), AllowedCertificateChanges.allowed(staticConfig, listener));
     }
+    Objects.requireNonNull(authConfig(listener).tls()).context().checkChange(next);
   }
 
   /**

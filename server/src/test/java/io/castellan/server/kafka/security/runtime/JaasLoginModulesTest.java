@@ -32,7 +32,7 @@ class JaasLoginModulesTest {
         ""
             + assertThrows(
                 ConfigException.class,
-                () -> securityFactory.forListener("SASL_PLAINTEXT", security));
+                () -> securityFactory.forListener("SASL_PLAINTEXT", security, false));
     assertTrue(message.contains(JNDI + " is not allowed"), message);
   }
 
