@@ -5,8 +5,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +66,30 @@ public final class ZkDynamicConfigFile {
    */
   public static Path nextPath(Path zooCfg) {
     return zooCfg.resolveSibling(zooCfg.getFileName() + ".dynamic.next");
+  }
+
+  /**
+   * Returns the client address that a server had before a reconfig gave it the current one, or null
+   * if the dynamic files of earlier versions show none.
+   */
+  public static ServerLine.@Nullable Client previousClient(
+      Path zooCfg, ServerLine own, long version) {
+    String prefix = zooCfg.getFileName() + ".dynamic.";
+    try (Stream<Path> siblings = Files.list(zooCfg.toAbsolutePath().resolveSibling("."))) {
+      return siblings
+          .map(file -> file.getFileName().toString())
+          .filter(
+              name -> name.startsWith(prefix) && versionOf(name) > 0 && versionOf(name) < version)
+          .sorted(Comparator.comparingLong(ZkDynamicConfigFile::versionOf).reversed())
+          .map(name -> Membership.of(ConfigFile.ofZooKeeper(zooCfg.resolveSibling(name)).values()))
+          .flatMap(earlier -> Stream.ofNullable(earlier.find(own.id())))
+          .flatMap(line -> Stream.ofNullable(line.client()))
+          .filter(client -> !client.equals(own.client()))
+          .findFirst()
+          .orElse(null);
+    } catch (IOException | ConfigException unreadable) {
+      return null;
+    }
   }
 
   /**

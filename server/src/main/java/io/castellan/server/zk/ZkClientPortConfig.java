@@ -1,6 +1,9 @@
 package io.castellan.server.zk;
 
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.ZkDynamicConfigFile;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -35,6 +38,23 @@ record ZkClientPortConfig(
         tls != null && settings.onClientPort() ? new ListenerTlsMode(tls, true) : null,
         settings.port() < 0 ? null : address(settings.host(), settings.port()),
         tls == null ? null : new ListenerTlsMode(tls, false));
+  }
+
+  /**
+   * Returns these ports with the client address from before the last reconfig that changed it, or
+   * null if there was none.
+   */
+  @Nullable ZkClientPortConfig beforeReconfig(ZooCfg config) {
+    ZooEnsemble ensemble = config.ensemble();
+    ServerLine.Client previous =
+        ensemble == null || config.file() == null || ensemble.own().client() == null
+            ? null
+            : ZkDynamicConfigFile.previousClient(
+                config.file(), ensemble.own(), ensemble.membership().version());
+    return previous == null
+        ? null
+        : new ZkClientPortConfig(
+            address(previous.host(), previous.port()), plainTls, secure, secureTls);
   }
 
   /**

@@ -522,13 +522,23 @@ public final class ZooKeeperServer implements AutoCloseable {
     ServerSocketListener.SocketOptions socketOptions =
         new ServerSocketListener.SocketOptions(
             config.listener().backlog(), -1, -1, config.listener().tcpKeepAlive());
-    listener =
-        endpoints.add(
-            ZkClientPortListener.bind(
-                transport,
-                ZkClientPortConfig.of(config),
-                socketOptions,
-                config.limits().maxRequestBytes()));
+    ZkClientPortConfig ports = ZkClientPortConfig.of(config);
+    int maxBytes = config.limits().maxRequestBytes();
+    try {
+      listener =
+          endpoints.add(ZkClientPortListener.bind(transport, ports, socketOptions, maxBytes));
+    } catch (IOException e) {
+      ZkClientPortConfig previous = ports.beforeReconfig(config);
+      if (previous == null) {
+        throw e;
+      }
+      log.error(
+          "{}. Using the client address from before the reconfig instead address={}",
+          e.getMessage(),
+          previous.plain());
+      listener =
+          endpoints.add(ZkClientPortListener.bind(transport, previous, socketOptions, maxBytes));
+    }
   }
 
   private void serveClients(ZkMonitoringDataSources admin, ZkSaslAuthenticator sasl) {

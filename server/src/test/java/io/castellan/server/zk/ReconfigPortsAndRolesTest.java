@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.server.FreePorts;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.nio.file.Path;
 import org.apache.zookeeper.CreateMode;
@@ -75,6 +77,28 @@ class ReconfigPortsAndRolesTest {
         client.create("/moved", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
       }
       assertNull(ensemble.failure.get());
+    }
+  }
+
+  @Test
+  void serverRestartsOnItsPreviousClientPortIfTheReconfiguredOneIsTaken() throws Exception {
+    try (TestEnsemble ensemble = reconfigurableEnsemble(3, 0);
+        ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      ensemble.startAll();
+      ensemble.awaitLeader();
+      String line = serverLine(ensemble, 1, ensemble.quorumPort(1), ensemble.electionPort(1));
+      reconfigure(ensemble, 1, line);
+      reconfigure(ensemble, 1, line.replaceFirst("\\d+$", "" + taken.getLocalPort()));
+      // This write follows the reconfig through server 1's log lane, which also writes the files.
+      try (ZooKeeper client = ensemble.client(1)) {
+        client.create("/before", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      }
+      ensemble.stop(1);
+      ensemble.start(1);
+      ensemble.awaitLeader();
+      try (ZooKeeper client = ensemble.client(1)) {
+        assertEquals(0, client.exists("/before", false).getVersion());
+      }
     }
   }
 
