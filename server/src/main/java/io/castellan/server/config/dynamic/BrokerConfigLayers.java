@@ -2,7 +2,10 @@ package io.castellan.server.config.dynamic;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigProviderResolver;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.Settings;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -10,8 +13,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The three layers of a broker's config (server.properties, cluster-wide defaults and per-broker
@@ -22,6 +27,18 @@ public final class BrokerConfigLayers {
    * The name of the znode under {@code /config/brokers} that holds the cluster-wide default config.
    */
   public static final String DEFAULT_NAME = "<default>";
+
+  /**
+   * Stand-ins for values that a config provider cannot supply. The static value, such as a week's
+   * retention, could delete records that the real one keeps.
+   */
+  private static final Map<String, String> KEEPS_RECORDS =
+      Map.of(
+          "log.retention.ms", "-1",
+          "log.retention.bytes", "-1",
+          "log.cleanup.policy", "",
+          "log.cleaner.min.compaction.lag.ms", String.valueOf(Long.MAX_VALUE / 2),
+          "log.cleaner.delete.retention.ms", String.valueOf(Long.MAX_VALUE / 2));
 
   private final Settings file;
   private final Map<String, String> dynamicDefault;
@@ -70,8 +87,8 @@ public final class BrokerConfigLayers {
 
   /**
    * Combines server.properties with the dynamic configs, resolving config provider references.
-   * Invalid dynamic values, which can only have been written directly to ZooKeeper, are skipped so
-   * that they do not block the valid ones.
+   * Values that are invalid, alone or together, are skipped so that they do not block the valid
+   * ones. They come from other tools or releases, or from a file that has gone.
    *
    * @param onProblem receives a one-line message with the key and value of each skipped entry
    */
@@ -80,10 +97,58 @@ public final class BrokerConfigLayers {
       Map<String, String> dynamicDefault,
       Map<String, String> dynamicBroker,
       Consumer<String> onProblem) {
-    return new BrokerConfigLayers(
-        file,
-        withoutInvalid(file, dynamicDefault, onProblem),
-        withoutInvalid(file, dynamicBroker, onProblem));
+    BrokerConfigLayers layers =
+        new BrokerConfigLayers(
+            file,
+            withoutInvalid(file, dynamicDefault, onProblem),
+            withoutInvalid(file, dynamicBroker, onProblem));
+    if (layers.effective == file || layers.problem() == null || of(file).problem() != null) {
+      return layers;
+    }
+    // Add one value at a time. A value may need another one, so repeat while any more fit.
+    Map<String, String> defaults = new TreeMap<>();
+    Map<String, String> own = new TreeMap<>();
+    List<ConfigException> problems = new ArrayList<>();
+    Supplier<BrokerConfigLayers> accepted = () -> new BrokerConfigLayers(file, defaults, own);
+    for (int count = -1; count < defaults.size() + own.size(); ) {
+      count = defaults.size() + own.size();
+      problems.clear();
+      addUsable(layers.dynamicBroker, own, accepted, problems);
+      addUsable(layers.dynamicDefault, defaults, accepted, problems);
+    }
+    problems.forEach(
+        e -> onProblem.accept(redactedMessage(e, file, List.of(dynamicDefault, dynamicBroker))));
+    return accepted.get();
+  }
+
+  private static void addUsable(
+      Map<String, String> from,
+      Map<String, String> to,
+      Supplier<BrokerConfigLayers> accepted,
+      List<ConfigException> problems) {
+    Map<String, String> candidates = new TreeMap<>(from);
+    candidates.keySet().removeAll(to.keySet());
+    // Unknown keys can be many, and no check reads them.
+    candidates.keySet().stream()
+        .filter(name -> ConfigTable.broker().find(Settings.withoutListener(name)) == null)
+        .forEach(name -> to.put(name, from.get(name)));
+    candidates.forEach(
+        (name, text) -> {
+          ConfigException problem = to.put(name, text) == null ? accepted.get().problem() : null;
+          if (problem != null) {
+            to.remove(name);
+            problems.add(problem);
+          }
+        });
+  }
+
+  private @Nullable ConfigException problem() {
+    try {
+      DynamicConfigUpdateValidator.checkUsable(file, effective);
+      return null;
+    } catch (ConfigException e) {
+      return e;
+    }
   }
 
   /**
@@ -101,10 +166,18 @@ public final class BrokerConfigLayers {
     ConfigProviderResolver providers = ConfigProviderResolver.forDynamicConfig(file, stored);
     stored.forEach(
         (name, text) -> {
+          if (DynamicBrokerConfigKeys.isReadOnly(name)) {
+            return;
+          }
           try {
             valid.put(name, providers.resolveAndValidate(file, name, text));
           } catch (ConfigException e) {
-            onProblem.accept(String.valueOf(e.getMessage()));
+            String standIn = providers.hasReference(name, text) ? KEEPS_RECORDS.get(name) : null;
+            if (standIn != null) {
+              valid.put(name, standIn);
+            }
+            onProblem.accept(
+                e.getMessage() + (standIn == null ? "" : ". Keeping all records meanwhile"));
           }
         });
     return valid;
@@ -125,23 +198,6 @@ public final class BrokerConfigLayers {
             providers.resolveAndValidate(file, name, text);
           }
         });
-  }
-
-  /**
-   * Checks that this broker can resolve every dynamic {@code log.*} value that comes from a config
-   * provider. Only the broker that accepted the value has validated it, so it may be unresolvable
-   * here. Falling back to the default instead, for example the default retention, could delete
-   * records.
-   *
-   * @param stored all entries of one dynamic config (per-broker or cluster-wide)
-   * @param overridden keys that a higher-precedence config overrides, which are not checked
-   * @throws ConfigException with a one-line message that names the key
-   */
-  public static void checkProviderBackedLogConfigs(
-      Settings file, Map<String, String> stored, Set<String> overridden) {
-    Set<String> names = providerBackedKeys(file, stored);
-    names.removeIf(name -> !name.startsWith("log.") || overridden.contains(name));
-    check(file, stored, names);
   }
 
   /**

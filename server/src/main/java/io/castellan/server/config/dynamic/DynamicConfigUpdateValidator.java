@@ -1,10 +1,15 @@
 package io.castellan.server.config.dynamic;
 
+import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.SocketLimits;
 import io.castellan.server.config.TopicConfig;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 
 /**
  * Validates the dynamic config updates whose limits depend on the key's current value or on another
@@ -30,7 +35,93 @@ public final class DynamicConfigUpdateValidator {
    */
   private static final long SAME_AS_TOTAL = -2;
 
+  private static final int MAX_THREADS = 1024;
+
   private DynamicConfigUpdateValidator() {}
+
+  /**
+   * Checks that a broker can start and run with an effective config.
+   *
+   * @param file server.properties, whose values are not limited further
+   * @throws ConfigException with a one-line message that names the key
+   */
+  static void checkUsable(Settings file, Settings effective) {
+    LogSettings.of(effective);
+    TopicConfig.of(Map.of(), effective);
+    SocketLimits sockets = SocketLimits.of(effective);
+    checkReachable(sockets, effective);
+    Map<String, Integer> byHost = sockets.maxConnectionsByHost();
+    require(
+        !byHost.containsKey(""),
+        "max.connections.per.ip.overrides",
+        "a list of host:count",
+        file,
+        effective);
+    require(
+        sockets.maxConnectionsPerIp() > 0 || byHost.values().stream().anyMatch(limit -> limit > 0),
+        "max.connections.per.ip",
+        "at least 1 unless an override admits some host",
+        file,
+        effective);
+    CleanerSettings cleaner = CleanerSettings.of(effective);
+    require(
+        cleaner.loadFactor() > 0,
+        "log.cleaner.io.buffer.load.factor",
+        "more than 0",
+        file,
+        effective);
+    require(
+        cleaner.bytesPerSecond() > 0,
+        "log.cleaner.io.max.bytes.per.second",
+        "more than 0",
+        file,
+        effective);
+    require(
+        cleaner.threads() <= MAX_THREADS,
+        "log.cleaner.threads",
+        "at most " + MAX_THREADS,
+        file,
+        effective);
+    for (String key : THREAD_COUNTS) {
+      int threads = effective.getInt(key);
+      require(threads <= MAX_THREADS, key, "at most " + MAX_THREADS, file, effective);
+      if (threads < 1 && !key.startsWith("remote.")) {
+        checkThreads(key, file.getInt(key), threads);
+      }
+    }
+  }
+
+  private static void require(
+      boolean holds, String key, String limit, Settings file, Settings effective) {
+    if (!holds && !Objects.equals(file.text(key), effective.text(key))) {
+      throw ConfigException.invalid(
+          key, String.valueOf(effective.text(key)), "Value must be " + limit);
+    }
+  }
+
+  /** Rejects limits that keep out the controller, and the request that would lift them. */
+  private static void checkReachable(SocketLimits limits, Settings effective) {
+    checkReachable(
+        "max.connections", limits.maxConnections(), limits.maxConnectionsByListener(), effective);
+    checkReachable(
+        "max.connection.creation.rate",
+        limits.connectionRate(),
+        limits.connectionRateByListener(),
+        effective);
+  }
+
+  private static void checkReachable(
+      String key, int brokerWide, Map<String, Integer> byListener, Settings effective) {
+    if (brokerWide > 0 && !byListener.containsValue(0)) {
+      return;
+    }
+    ListenerSettings listeners = ListenerSettings.addressesOf(effective);
+    if (byListener.getOrDefault(listeners.interBroker(), 1) == 0
+        || (brokerWide == 0 && listeners.listeners().size() == 1)) {
+      throw ConfigException.invalid(
+          key, "0", "The inter-broker listener would accept no connection");
+    }
+  }
 
   /**
    * Validates a change of the effective config.

@@ -235,13 +235,15 @@ record BrokerStorageLayer(
 
   private static LogCleaner.Config cleanerSettings(CleanerSettings settings) {
     int threads = Math.max(1, settings.threads());
+    // The sizes are dynamic, and a cluster-wide value may have been chosen for larger brokers.
+    long heap = Runtime.getRuntime().maxMemory();
+    long mapBytes = Math.min(settings.dedupeBufferBytes(), Math.max(128 << 20, heap / 4));
+    int ioBytes = (int) Math.min(settings.ioBufferBytes(), heap / 16);
     return new LogCleaner.Config(
         threads,
         settings.backoffMs(),
         new LogCleanerBuffers.Limits(
-            settings.dedupeBufferBytes() / threads,
-            settings.loadFactor(),
-            settings.ioBufferBytes() / threads / 2),
+            mapBytes / threads, settings.loadFactor(), ioBytes / threads / 2),
         settings.bytesPerSecond());
   }
 

@@ -1,9 +1,6 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.config.CleanerSettings;
-import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
-import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -57,8 +54,7 @@ final class DynamicBrokerConfig {
    * Reads the dynamic config before the broker joins the cluster, because opening the logs depends
    * on it. Invalid values are logged later, when the first cluster image arrives.
    *
-   * @return a future that completes when the config is loaded, and fails if a log config refers to
-   *     a config provider value that cannot be resolved
+   * @return a future that completes when the config is loaded
    */
   CompletableFuture<Void> load(ZkEntityConfigAdmin entityAdmin) {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
@@ -68,52 +64,37 @@ final class DynamicBrokerConfig {
             entityAdmin.read(
                 "brokers/" + brokerId,
                 (error, perBroker) -> {
-                  try {
-                    applyInitial(clusterDefaults.config(), perBroker.config());
-                    loaded.complete(null);
-                  } catch (ConfigException e) {
-                    loaded.completeExceptionally(
-                        new ConfigException(
-                            "Invalid dynamic broker config in ZooKeeper: " + e.getMessage()));
-                  }
+                  effective =
+                      effectiveConfig(clusterDefaults.config(), perBroker.config(), problem -> {});
+                  loaded.complete(null);
                 }));
     return loaded;
-  }
-
-  private void applyInitial(Map<String, String> clusterDefaults, Map<String, String> perBroker) {
-    checkExternalValues(clusterDefaults, perBroker);
-    try {
-      Settings initial = effectiveConfig(clusterDefaults, perBroker, problem -> {});
-      // Validate the log config now. The logs are opened with it next, and that code cannot handle
-      // an invalid config.
-      LogSettings.of(initial);
-      effective = initial;
-    } catch (ConfigException e) {
-      log.debug(
-          "Using server.properties until the first cluster image arrives, because the dynamic"
-              + " broker config is invalid: {}",
-          e.getMessage());
-    }
-  }
-
-  private void checkExternalValues(
-      Map<String, String> clusterDefaults, Map<String, String> perBroker) {
-    BrokerConfigLayers.checkProviderBackedLogConfigs(
-        staticConfig, clusterDefaults, perBroker.keySet());
-    BrokerConfigLayers.checkProviderBackedLogConfigs(staticConfig, perBroker, Set.of());
   }
 
   private Settings effectiveConfig(
       Map<String, String> clusterDefaults,
       Map<String, String> perBroker,
       Consumer<String> onProblem) {
-    Settings config =
-        BrokerConfigLayers.withoutInvalid(staticConfig, clusterDefaults, perBroker, onProblem)
-            .effective();
-    // Validate the log cleaner config here, because the components that subscribe to config changes
-    // have no way to reject an invalid value.
-    CleanerSettings.of(config);
-    return config;
+    try {
+      return BrokerConfigLayers.withoutInvalid(staticConfig, clusterDefaults, perBroker, onProblem)
+          .effective();
+    } catch (RuntimeException e) {
+      log.error(
+          "Invalid dynamic broker config; keeping the previous config: {}",
+          BrokerConfigLayers.redactedMessage(e, staticConfig, List.of(clusterDefaults, perBroker)));
+      return effective;
+    }
+  }
+
+  /** Applies the config to one component. Its failure must stop neither the others nor the node. */
+  private void applyTo(Consumer<Settings> component) {
+    try {
+      component.accept(effective);
+    } catch (RuntimeException e) {
+      log.error(
+          "Failed to apply a part of the dynamic broker config; that part keeps its previous config",
+          e);
+    }
   }
 
   /** Applies the dynamic config changes in a new cluster image that affect this broker. */
@@ -129,23 +110,15 @@ final class DynamicBrokerConfig {
       return;
     }
     logKeysWithoutEffect(clusterDefaults, perBroker);
-    try {
-      checkExternalValues(clusterDefaults, perBroker);
-      Settings changed =
-          effectiveConfig(clusterDefaults, perBroker, DynamicBrokerConfig::logSkipped);
-      connectionQuotas.update(changed);
-      effective = changed;
-    } catch (ConfigException e) {
-      log.error(
-          "Invalid dynamic broker config; keeping the previous config: {}",
-          BrokerConfigLayers.redactedMessage(e, staticConfig, List.of(clusterDefaults, perBroker)));
-      return;
-    }
+    effective = effectiveConfig(clusterDefaults, perBroker, DynamicBrokerConfig::logSkipped);
+    applyTo(connectionQuotas::update);
     after
         .topics()
         .keySet()
-        .forEach(topic -> partitions.updateTopicConfig(topic, after.topicConfig(topic)));
-    subscribers.forEach(subscriber -> subscriber.accept(effective));
+        .forEach(
+            topic ->
+                applyTo(changed -> partitions.updateTopicConfig(topic, after.topicConfig(topic))));
+    subscribers.forEach(this::applyTo);
     log.info(
         "Applied the dynamic broker config clusterDefaultKeys={} perBrokerKeys={}",
         clusterDefaults.keySet(),
@@ -167,6 +140,8 @@ final class DynamicBrokerConfig {
   }
 
   private static void logSkipped(String problem) {
-    log.error("Skipping invalid dynamic broker config: {}", problem);
+    log.error(
+        "Skipping invalid dynamic broker config: {}. Correct or delete it with kafka-configs.sh",
+        problem);
   }
 }

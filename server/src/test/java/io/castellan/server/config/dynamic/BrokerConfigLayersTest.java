@@ -25,6 +25,21 @@ class BrokerConfigLayersTest {
   private static final Settings EMPTY_CONFIG = Settings.of(ConfigTable.broker(), Map.of());
 
   @Test
+  void unresolvableCleanupPolicyNeitherDeletesNorCompacts() {
+    Map<String, String> stored =
+        Map.of(
+            "config.providers", "f",
+            "config.providers.f.class",
+                "org.apache.kafka.common.config.provider.FileConfigProvider",
+            "log.cleanup.policy", "${f:/no/such/file:policy}");
+    Settings file = Settings.of(ConfigTable.broker(), Map.of());
+    Settings effective =
+        BrokerConfigLayers.withoutInvalid(file, stored, Map.of(), problem -> {}).effective();
+    TopicConfig topic = TopicConfig.of(Map.of(), effective);
+    assertEquals(List.of(false, false), List.of(topic.delete(), topic.compact()));
+  }
+
+  @Test
   void resolvesConfigProviderReferencesInDynamicValues(@TempDir Path directory) throws Exception {
     Path file = Files.writeString(directory.resolve("values"), "days=7200000");
     String days = "${file:" + file + ":days}";

@@ -1,18 +1,16 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.LogSettings;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.controller.RegisteredBrokerFixture;
 import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.config.provider.FileConfigProvider;
 import org.junit.jupiter.api.Test;
@@ -38,11 +36,11 @@ class DynamicBrokerConfigTest {
 
   /**
    * The retention time comes from a config provider's file, which is missing. If the broker started
-   * anyway with the default retention of one week, it would delete data that is configured to be
-   * kept forever.
+   * with the default retention of one week, it would delete data that is configured to be kept
+   * forever.
    */
   @Test
-  void startupFailsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
+  void keepsAllRecordsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
     try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
       ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
       Path file = dir.resolve("values");
@@ -56,19 +54,45 @@ class DynamicBrokerConfigTest {
               FileConfigProvider.class.getName(),
               "log.retention.ms",
               "${f:" + file + ":ms}"));
-      String rejection =
-          assertThrows(ExecutionException.class, () -> loadRecoveryThreads(fixture, entityAdmin))
-              .toString();
-      assertTrue(rejection.contains("log.retention.ms: ${f:" + file), rejection);
-      Files.writeString(file, "ms=-1");
-      assertEquals(2, loadRecoveryThreads(fixture, entityAdmin));
+      assertEquals(-1, retentionMs(fixture));
+
+      Files.writeString(file, "ms=5000");
+      assertEquals(5000, retentionMs(fixture));
+
       Files.delete(file);
-      write(entityAdmin, "brokers/0", Map.of("log.retention.ms", "-1"));
+      write(entityAdmin, "brokers/0", Map.of("log.retention.ms", "7000"));
       assertEquals(
-          2,
-          loadRecoveryThreads(fixture, entityAdmin),
-          "the per-broker value overrides the one from the file");
+          7000, retentionMs(fixture), "the per-broker value overrides the one from the file");
     }
+  }
+
+  @Test
+  void valuesThatAreInvalidTogetherDoNotDropTheOthers(@TempDir Path dir) throws Exception {
+    try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
+      ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
+      write(
+          entityAdmin,
+          "brokers/<default>",
+          Map.of(
+              "log.retention.ms",
+              "-1",
+              "log.cleaner.dedupe.buffer.size",
+              "1",
+              "max.connections.per.ip",
+              "0",
+              "log.dirs",
+              "",
+              THREADS,
+              "2000000"));
+      assertEquals(-1, retentionMs(fixture));
+      assertEquals(2, loadRecoveryThreads(fixture, entityAdmin));
+    }
+  }
+
+  private static long retentionMs(RegisteredBrokerFixture fixture) throws Exception {
+    DynamicBrokerConfig settings = new DynamicBrokerConfig(fixture.config().settings(), 0);
+    settings.load(fixture.lifecycle().zkStores().entityAdmin()).get(60, TimeUnit.SECONDS);
+    return TopicConfig.of(Map.of(), settings.effective()).retentionMs();
   }
 
   private static int loadRecoveryThreads(

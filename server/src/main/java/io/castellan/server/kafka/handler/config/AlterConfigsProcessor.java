@@ -5,8 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
-import io.castellan.server.config.SocketLimits;
-import io.castellan.server.config.TopicConfig;
+import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicConfigUpdateValidator;
@@ -21,6 +20,7 @@ import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.net.BlockingTaskThreadPools;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -211,19 +211,22 @@ final class AlterConfigsProcessor {
           ErrorCode.INVALID_REQUEST, String.valueOf(e.getMessage()));
     }
     try {
-      BrokerConfigLayers updated = withLayer(current, name, after);
-      DynamicConfigUpdateValidator.check(
-          withLayer(current, name, before).effective(), updated.effective());
-      SocketLimits.of(updated.effective());
-      TopicConfig.of(Map.of(), updated.effective());
-      CleanerSettings.checkChange(current.effective(), updated.effective());
+      List<String> oldProblems = new ArrayList<>();
+      List<String> newProblems = new ArrayList<>();
+      Settings previous = withLayer(current, name, before, oldProblems).effective();
+      Settings updated = withLayer(current, name, after, newProblems).effective();
+      oldProblems.forEach(newProblems::remove);
+      if (!newProblems.isEmpty()) {
+        throw new ConfigException(newProblems.get(0));
+      }
+      DynamicConfigUpdateValidator.check(previous, updated);
+      CleanerSettings.checkChange(current.effective(), updated);
       Set<String> modifiedKeys = new HashSet<>(before.keySet());
       modifiedKeys.removeAll(after.keySet());
       modifiedKeys.addAll(names);
       if (!name.isEmpty()
           && modifiedKeys.stream().anyMatch(DynamicBrokerConfigKeys::isPerBrokerOnly)) {
-        listenerValidator.check(
-            DynamicListenerConfig.validateChange(current.file(), before, after));
+        checkListeners(current.file(), before, after);
       }
     } catch (ConfigException e) {
       BrokerConfigLayers stored =
@@ -234,17 +237,40 @@ final class AlterConfigsProcessor {
     }
   }
 
+  /** Validates listener changes. Values of an unusable config may be deleted one at a time. */
+  private void checkListeners(
+      Settings file, Map<String, String> before, Map<String, String> after) {
+    try {
+      listenerValidator.check(DynamicListenerConfig.validateChange(file, before, after));
+    } catch (ConfigException e) {
+      boolean onlyDeletes =
+          after.size() < before.size() && before.entrySet().containsAll(after.entrySet());
+      if (!onlyDeletes || isUsable(file, before)) {
+        throw e;
+      }
+    }
+  }
+
+  private boolean isUsable(Settings file, Map<String, String> brokerConfig) {
+    try {
+      listenerValidator.check(DynamicListenerConfig.of(file, brokerConfig));
+      return true;
+    } catch (ConfigException e) {
+      return false;
+    }
+  }
+
   /**
    * Returns the broker's config as it would be with a new dynamic config. The new config replaces
    * the cluster-wide defaults if {@code name} is empty, and the per-broker config otherwise.
    */
   private static BrokerConfigLayers withLayer(
-      BrokerConfigLayers current, String name, Map<String, String> layer) {
+      BrokerConfigLayers current, String name, Map<String, String> layer, List<String> problems) {
     return BrokerConfigLayers.withoutInvalid(
         current.file(),
         name.isEmpty() ? layer : current.dynamicDefault(),
         name.isEmpty() ? current.dynamicBroker() : layer,
-        skipped -> {});
+        problems::add);
   }
 
   private static InvalidAdminRequestException invalidBrokerConfig(String broker, String reason) {

@@ -15,6 +15,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Updates the config of one entity (topic, broker, user, client, IP address, group or client
@@ -22,6 +24,8 @@ import java.util.function.Consumer;
  * modification.
  */
 public final class EntityConfigUpdater {
+  private static final Logger log = LoggerFactory.getLogger(EntityConfigUpdater.class);
+
   private static final long VISIBLE_WITHIN_MS = 1000;
   private static final String TOPICS = "topics/";
   private static final String BROKERS = "brokers/";
@@ -101,6 +105,14 @@ public final class EntityConfigUpdater {
       after = change.apply(new TreeMap<>(stored.config()));
     } catch (InvalidAdminRequestException e) {
       done.accept(e.error());
+      return;
+    } catch (RuntimeException e) {
+      // On a lane this would stop the node, and on a pool the client would get no response.
+      log.error("Rejected a config change that could not be validated entity={}", path, e);
+      done.accept(
+          new KafkaAdminApiError(
+              ErrorCode.INVALID_CONFIG,
+              "The config could not be validated; see the broker's log."));
       return;
     }
     if (validateOnly || after.equals(stored.config())) {
