@@ -35,6 +35,10 @@ final class SampleDataPaths {
     for (String key : keys) {
       paths(file, key).stream().filter(SampleDataPaths::isSample).forEach(relative::add);
     }
+    // A config with names of its own, such as Apache's data/kafka-logs, is no copy of a sample.
+    if (relative.stream().noneMatch(path -> path.matches("data/(kafka|zookeeper)[-_]?\\d*/?"))) {
+      return;
+    }
     Path beside = workingDir.resolve(location).resolveSibling("").normalize();
     Path base =
         Stream.of(workingDir, beside)

@@ -45,6 +45,11 @@ class SampleDataPathsTest {
     assertEquals(data.toString(), resolve("log.dirs=data/kafka").values().get("log.dirs"));
   }
 
+  @Test
+  void configWithOtherNamesStaysRelativeToTheWorkingDirectory() throws Exception {
+    assertEquals("data/kafka-logs", resolve("log.dirs=data/kafka-logs").values().get("log.dirs"));
+  }
+
   private ConfigFile resolve(String text) throws IOException {
     Path location = Files.writeString(configDir.resolve("copy"), text);
     ConfigFile file = ConfigFile.ofKafka(location);
