@@ -6,7 +6,6 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.Consumer;
@@ -27,14 +26,6 @@ final class CommittedOffsetLoadingBenchmark {
 
   /** Disables the log cleaner, so that the result does not depend on when it last ran. */
   private static final List<String> CLEANER_DISABLED = List.of("log.cleaner.enable=false");
-
-  /**
-   * The time to wait between the last offset commit and killing the broker. Castellan checkpoints
-   * its group coordinator state a minute after that state has grown, so the wait ensures that a
-   * checkpoint exists. This is realistic: a production broker receives its commits over a much
-   * longer time and would normally have a checkpoint.
-   */
-  private static final Duration IDLE_PERIOD = Duration.ofSeconds(90);
 
   private final BenchmarkLoadGenerator loadGenerator;
 
@@ -102,7 +93,6 @@ final class CommittedOffsetLoadingBenchmark {
       double baselineSeconds = restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill);
       try (SingleBrokerClusterProcesses servers = start.apply(directory)) {
         commitOffsets(servers, PARTITIONS, 1, COMMITS / PARTITIONS);
-        BenchmarkMain.sleep(IDLE_PERIOD);
         ManyPartitionsBenchmark.kill(servers);
       }
       return restartSeconds(directory, start, 1, ManyPartitionsBenchmark::kill) - baselineSeconds;

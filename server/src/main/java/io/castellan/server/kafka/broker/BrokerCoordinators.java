@@ -256,6 +256,5 @@ final class BrokerCoordinators implements AutoCloseable {
     groupProtocolCheck.close();
     markerClients.close();
     addPartitionsClients.close();
-    host.close();
   }
 }

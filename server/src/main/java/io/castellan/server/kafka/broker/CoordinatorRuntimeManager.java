@@ -1,13 +1,17 @@
 package io.castellan.server.kafka.broker;
 
+import org.slf4j.LoggerFactory;
+import org.slf4j.Logger;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.io.IOException;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.BrokerThreadCounts;
-import io.castellan.server.kafka.coordinator.CoordinatorDiskAccess;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.CoordinatorStateCheckpointStore;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -16,20 +20,23 @@ import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the shards of the group, transaction and share coordinators. Each coordinator keeps its
  * state in an internal topic, with one shard per partition, and all of them share the same lanes.
  */
-final class CoordinatorRuntimeManager implements AutoCloseable {
+final class CoordinatorRuntimeManager {
+  private static final Logger LOG = LoggerFactory.getLogger(CoordinatorRuntimeManager.class);
+
+  /** The caches of coordinator state that earlier releases keep in each log directory. */
+  private static final List<String> OLD_CACHES =
+      List.of(".castellan_coordinators", ".castellan_transactions");
 
   private final MetadataCache metadataCache;
   private final HostedPartitionRegistry partitions;
@@ -38,19 +45,8 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
   /** The lane that schedules the trimming of the coordinators' logs. */
   private final Lane maintenanceLane;
 
-  private final List<LogDirThreads> diskThreads = new ArrayList<>();
-
-  /**
-   * The threads that may block on one log directory's disk, and the checkpoint files there.
-   *
-   * @param checkpointWriter separate from the loader, so that writing a checkpoint never delays a
-   *     load that clients are waiting for
-   */
-  private record LogDirThreads(
-      Path directory,
-      Executor loader,
-      Lane checkpointWriter,
-      List<CoordinatorStateCheckpointStore> openCheckpoints) {}
+  /** The threads that load shards, by the log directory on which they may block. */
+  private final Map<Path, Executor> loaders = new HashMap<>();
 
   CoordinatorRuntimeManager(
       BrokerResourceManager runtime, MetadataCache metadataCache, BrokerStorageLayer storage) {
@@ -61,13 +57,24 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
     this.maintenanceLane = runtime.startLane("shard-maintenance");
     List<LogDirectory> online = storage.directories().online();
     for (LogDirectory directory : online) {
-      String suffix = online.size() == 1 ? "" : "-" + diskThreads.size();
-      diskThreads.add(
-          new LogDirThreads(
-              directory.path(),
-              runtime.startBlockingPool("shard-loader" + suffix, sizing.coordinatorLoaders()),
-              online.size() == 1 ? maintenanceLane : runtime.startLane("shard-checkpoint" + suffix),
-              new ArrayList<>()));
+      String suffix = online.size() == 1 ? "" : "-" + loaders.size();
+      loaders.put(directory.path(), runtime.startBlockingPool("shard-loader" + suffix, sizing.coordinatorLoaders()));
+      OLD_CACHES.forEach(name -> deleteOldCache(directory.path(), name));
+    }
+  }
+
+  /** Deletes a cache and its companion files, so that a rollback does not find them stale. */
+  private static void deleteOldCache(Path directory, String name) {
+    if (!Files.exists(directory.resolve(name))) {
+      return;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, name + "{,.whole,.wal.[0-9]}")) {
+      for (Path file : files) {
+        Files.delete(file);
+      }
+      LOG.info("Deleted a cache of an earlier release; coordinators load from their topics file={}", directory.resolve(name));
+    } catch (IOException | DirectoryIteratorException e) {
+      LOG.warn("Failed to delete an unused cache; delete it before a rollback file={} reason={}", directory.resolve(name), e.toString());
     }
   }
 
@@ -91,56 +98,25 @@ final class CoordinatorRuntimeManager implements AutoCloseable {
     return maintenanceLane;
   }
 
-  /**
-   * Creates the runtime of one coordinator.
-   *
-   * @param checkpointFile the name of the file in each log directory that speeds up loading, or
-   *     null to keep none; it holds derived state and may be deleted
-   */
+  /** Creates the runtime of one coordinator. */
   <S extends CoordinatorShard> CoordinatorRuntime<S> createRuntime(
       String topic,
       Supplier<S> shardFactory,
       CoordinatorLog log,
-      @Nullable String checkpointFile,
       Compression compression) {
-    CoordinatorStateCheckpointStore none = CoordinatorStateCheckpointStore.none(topic, log);
-    Map<Path, CoordinatorDiskAccess> disks = new HashMap<>();
-    for (LogDirThreads threads : diskThreads) {
-      CoordinatorStateCheckpointStore checkpoints = none;
-      if (checkpointFile != null) {
-        checkpoints =
-            new CoordinatorStateCheckpointStore(
-                topic, threads.directory.resolve(checkpointFile), log, threads.checkpointWriter);
-        threads.openCheckpoints.add(checkpoints);
-      }
-      disks.put(threads.directory, new CoordinatorDiskAccess(threads.loader, checkpoints));
-    }
     // Loading a partition that is no longer hosted fails without touching a disk.
-    CoordinatorDiskAccess noDisk = new CoordinatorDiskAccess(maintenanceLane, none);
-    IntFunction<CoordinatorDiskAccess> diskOf =
+    IntFunction<Executor> loaderOf =
         partition -> {
           ThreadSafePartitionFacade hosted = partitions.find(topic, partition);
-          return hosted == null ? noDisk : disks.getOrDefault(hosted.logDirectory(), noDisk);
+          return hosted == null ? maintenanceLane : loaders.getOrDefault(hosted.logDirectory(), maintenanceLane);
         };
     return new CoordinatorRuntime<>(
-        lanes, new CoordinatorShardLoader<>(topic, shardFactory, log, diskOf), compression);
+        lanes, new CoordinatorShardLoader<>(topic, shardFactory, log, loaderOf), compression);
   }
 
   /** Returns the number of partitions of an internal topic, or 0 while it does not exist. */
   int partitionCount(String topic) {
     TopicImage image = metadataCache.image().topic(topic);
     return image == null ? 0 : image.partitions().size();
-  }
-
-  /**
-   * Aborts any running reads of coordinator checkpoint files, and queues the closing of these files
-   * on the lanes that write them.
-   */
-  @Override
-  public void close() {
-    for (LogDirThreads threads : diskThreads) {
-      threads.openCheckpoints.forEach(CoordinatorStateCheckpointStore::stop);
-      threads.openCheckpoints.forEach(store -> threads.checkpointWriter.execute(store::close));
-    }
   }
 }

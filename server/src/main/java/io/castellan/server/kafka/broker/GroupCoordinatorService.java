@@ -51,8 +51,6 @@ import java.util.function.Supplier;
 
 /** Creates and wires the group coordinator. */
 final class GroupCoordinatorService {
-  private static final String CHECKPOINT_FILE = ".castellan_coordinators";
-
   private final CoordinatorRuntime<GroupCoordinatorShard> runtime;
   private final CoordinatorRouter<GroupCoordinatorShard> shards;
   private final GroupCoordinatorCounters counts = new GroupCoordinatorCounters();
@@ -159,7 +157,6 @@ final class GroupCoordinatorService {
                 (short) offsets.requiredAcks(),
                 offsets.commitTimeoutMs(),
                 offsets.loadBufferBytes()),
-            CHECKPOINT_FILE,
             Objects.requireNonNull(Compression.ofId(offsets.compressionCodec())));
 
     this.shards =

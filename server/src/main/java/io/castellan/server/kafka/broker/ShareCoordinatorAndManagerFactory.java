@@ -81,7 +81,6 @@ final class ShareCoordinatorAndManagerFactory implements AutoCloseable {
             ShareGroupStateTopic.NAME,
             () -> new ShareCoordinatorShard(state.updatesPerSnapshot()),
             log,
-            null,
             Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
     this.shards =
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(ShareGroupStateTopic.NAME));

@@ -26,8 +26,6 @@ final class TransactionCoordinatorService {
    */
   static final int WRITE_TIMEOUT_MS = 30_000;
 
-  private static final String CHECKPOINT_FILE = ".castellan_transactions";
-
   private final CoordinatorRuntime<TransactionCoordinatorShard> runtime;
   private final CoordinatorRouter<TransactionCoordinatorShard> shards;
   private final Supplier<ClusterImage> cluster;
@@ -71,7 +69,6 @@ final class TransactionCoordinatorService {
                 PartitionAppendRequest.ACKS_ALL,
                 WRITE_TIMEOUT_MS,
                 limits.loadBufferBytes()),
-            CHECKPOINT_FILE,
             Compression.NONE);
     this.shards =
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(TransactionStateTopic.NAME));

@@ -13,9 +13,8 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays a partition's log, either to build a checkpoint or to load a coordinator shard.
- * Transactional records are applied at their COMMIT marker; those of aborted or still open
- * transactions are not. Not thread-safe.
+ * Replays a partition's log to load a coordinator shard. Transactional records are applied at their
+ * COMMIT marker; those of aborted or still open transactions are not. Not thread-safe.
  */
 final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   private final CoordinatorRecordReplayListener sink;
@@ -23,24 +22,9 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   private final EntryReader reader = new EntryReader(Expansion.MAX_BYTES);
   private final PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
   private long recordCount;
-  private long expectedOffset;
-  private boolean hasOffsetGap;
 
-  /** Creates a loader for a log read that starts at {@code fromOffset}. */
-  CoordinatorLoader(CoordinatorRecordReplayListener sink, long fromOffset) {
+  CoordinatorLoader(CoordinatorRecordReplayListener sink) {
     this.sink = sink;
-    this.expectedOffset = fromOffset;
-  }
-
-  /**
-   * Returns whether any offset in the replayed range had no record. Compaction may then have
-   * removed a tombstone, so the replay cannot be applied on top of a checkpoint.
-   *
-   * <p>The log's cleaner offset cannot rule this out, because it is lost when the log is moved to
-   * another directory or replicated again.
-   */
-  boolean hasOffsetGap() {
-    return hasOffsetGap;
   }
 
   /** Returns the number of replayed records. */
@@ -55,13 +39,8 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
     return openTransactions;
   }
 
-  /** Returns whether the records replayed so far leave any transaction open. */
-  boolean isInTransaction() {
-    return !openTransactions.isEmpty();
-  }
-
   @Override
-  public void onBatches(ByteBuf batches, long nextOffset) throws InvalidRecordException {
+  public void onBatches(ByteBuf batches) throws InvalidRecordException {
     records.wrap(batches);
     while (records.next()) {
       try {
@@ -70,7 +49,6 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
         sink.onCorruptBatch(records.baseOffset(), cause);
       }
     }
-    hasOffsetGap |= nextOffset > expectedOffset;
   }
 
   /** Replays the batch at which the {@link #records} iterator is positioned. */
@@ -88,8 +66,6 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   }
 
   private void replay(@Nullable RecordBatch batch, Record record) throws InvalidRecordException {
-    hasOffsetGap |= record.offset() > expectedOffset;
-    expectedOffset = record.offset() + 1;
     if (batch != null && batch.isControl()) {
       endTransaction(batch, record);
       return;
@@ -105,7 +81,7 @@ final class CoordinatorLoader implements CoordinatorLog.BatchSink {
       openTransactions.add(batch.producerId(), record.offset(), key, value, record.timestamp());
       return;
     }
-    if (isInTransaction()) {
+    if (!openTransactions.isEmpty()) {
       openTransactions.onApplied(record.offset(), Bytes.copyOf(key));
     }
     recordCount++;

@@ -6,13 +6,9 @@ import org.jspecify.annotations.Nullable;
 
 /** Receives the non-transactional and committed records of a coordinator log, in order. */
 interface CoordinatorRecordReplayListener {
-  /** The offset passed for a record restored from a checkpoint, whose offset is unknown. */
-  long NO_OFFSET = -1;
-
   /**
    * Receives one record.
    *
-   * @param offset the record's offset, or {@link #NO_OFFSET}
    * @param key the key, including its leading version; valid only during the call
    * @param value null for a tombstone; valid only during the call
    */

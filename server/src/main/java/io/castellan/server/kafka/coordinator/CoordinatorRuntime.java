@@ -54,12 +54,6 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
 
   private static final int MAX_RELOAD_BACKOFF_MS = 60_000;
 
-  /**
-   * The delay before a newly loaded shard updates its checkpoint, so that the update does not
-   * compete with shards that are still loading.
-   */
-  private static final int CHECKPOINT_DELAY_MS = 60_000;
-
   private final String topic;
   private final LaneGroup lanes;
   private final CoordinatorShardLoader<S> loader;
@@ -94,7 +88,6 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     int reloadBackoffMs = MIN_RELOAD_BACKOFF_MS;
     CoordinatorTimer timer;
     @Nullable S shard;
-    int recordsInRound;
     PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
 
     /**
@@ -218,17 +211,13 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     context.earlyMarkers.forEach(marker -> endTransaction(context, shard, marker));
     context.earlyMarkers.clear();
     scheduleTimer(context);
-    context.recordsInRound = 0;
-    countForCheckpoint(context, logLoader.recordCount());
     loadTimes.add(loadResult.durationMs());
     // A start loads up to 50 partitions of each topic, so only the remarkable loads get a line.
     if (loadResult.durationMs() >= 1000 || loadResult.skippedRecords() > 0) {
       log.info(
-          "Loaded coordinator state topic={} partition={} checkpointOffset={} records={}"
-              + " skippedRecords={} ms={}",
+          "Loaded coordinator state topic={} partition={} records={} skippedRecords={} ms={}",
           topic,
           context.partition,
-          loadResult.checkpointOffset(),
           logLoader.recordCount(),
           loadResult.skippedRecords(),
           loadResult.durationMs());
@@ -305,15 +294,6 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
           context.partition,
           e);
       return false;
-    }
-  }
-
-  private void countForCheckpoint(PartitionContext context, long records) {
-    context.recordsInRound +=
-        (int) Math.min(records, CoordinatorStateCheckpointStore.RECORDS_PER_ROUND);
-    if (context.recordsInRound >= CoordinatorStateCheckpointStore.RECORDS_PER_ROUND) {
-      context.recordsInRound = 0;
-      context.lane.schedule(CHECKPOINT_DELAY_MS, () -> loader.onCheckpointRound(context.partition));
     }
   }
 
@@ -480,7 +460,6 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
             () -> onAppended(context, shard, append, ErrorCode.NOT_LEADER_OR_FOLLOWER));
         continue;
       }
-      countForCheckpoint(context, append.records().size());
       long writtenMs = context.lane.clock().wallClockMs();
       shardLog.append(
           context.partition,

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.log.FetchIsolation;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -10,7 +9,7 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Builds the shards of one internal topic from their checkpoints and logs. Thread-safe.
+ * Builds the shards of one internal topic from their logs. Thread-safe.
  *
  * @param <S> the shard type
  */
@@ -18,7 +17,7 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   private final String topic;
   private final Supplier<S> factory;
   private final CoordinatorLog log;
-  private final IntFunction<CoordinatorDiskAccess> disks;
+  private final IntFunction<Executor> executors;
   private final LongAdder unreadable = new LongAdder();
 
   /**
@@ -26,27 +25,15 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
    *
    * @param topic the internal topic's name, for logging
    * @param factory creates an empty shard
-   * @param disks returns the access to the log directory that currently holds a partition
+   * @param executors returns the executor that may block on a partition's log directory. Each
+   *     directory has its own, so that a stalled disk delays only the coordinators on it
    */
   public CoordinatorShardLoader(
-      String topic,
-      Supplier<S> factory,
-      CoordinatorLog log,
-      IntFunction<CoordinatorDiskAccess> disks) {
+      String topic, Supplier<S> factory, CoordinatorLog log, IntFunction<Executor> executors) {
     this.topic = topic;
     this.factory = factory;
     this.log = log;
-    this.disks = disks;
-  }
-
-  /** Creates a loader whose partitions are all in one log directory. */
-  public CoordinatorShardLoader(
-      String topic,
-      Executor executor,
-      Supplier<S> factory,
-      CoordinatorLog log,
-      CoordinatorStateCheckpointStore checkpoints) {
-    this(topic, factory, log, partition -> new CoordinatorDiskAccess(executor, checkpoints));
+    this.executors = executors;
   }
 
   String topic() {
@@ -67,35 +54,18 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
    * @param onLoaded called on the loading thread, the only one that has seen the shard
    */
   void load(int partition, Consumer<CoordinatorLoadResult<S>> onLoaded) {
-    CoordinatorDiskAccess disk = disks.apply(partition);
-    disk.loader().execute(() -> onLoaded.accept(read(partition, disk.checkpoints())));
+    executors.apply(partition).execute(() -> onLoaded.accept(read(partition)));
   }
 
-  private CoordinatorLoadResult<S> read(
-      int partition, CoordinatorStateCheckpointStore checkpoints) {
+  private CoordinatorLoadResult<S> read(int partition) {
     long startNanos = System.nanoTime();
     S shard = factory.get();
     LenientCoordinatorRecordReplayer sink = sinkFor(partition, shard);
-    long from = checkpoints.restore(partition, sink);
-    if (from >= 0) {
-      CoordinatorLoadResult<S> result = replayLog(partition, from, shard, sink, startNanos);
-      if (from == 0 || !result.loader().hasOffsetGap()) {
-        return result;
-      }
-      checkpoints.discard(partition);
-    }
-    S emptyShard = factory.get();
-    return replayLog(partition, 0, emptyShard, sinkFor(partition, emptyShard), startNanos);
-  }
-
-  private CoordinatorLoadResult<S> replayLog(
-      int partition, long from, S shard, LenientCoordinatorRecordReplayer sink, long startNanos) {
-    CoordinatorLoader loader = new CoordinatorLoader(sink, from);
-    ErrorCode error = log.read(partition, from, FetchIsolation.LOG_END, loader);
+    CoordinatorLoader loader = new CoordinatorLoader(sink);
+    ErrorCode error = log.read(partition, loader);
     return new CoordinatorLoadResult<>(
         shard,
         error,
-        from,
         loader,
         sink.skippedCount(),
         TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
@@ -109,13 +79,5 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   /** Returns the number of unreadable records skipped since startup. */
   long unreadableCount() {
     return unreadable.sum();
-  }
-
-  /**
-   * Lets the checkpoint store update a partition's checkpoint after its log has grown; see {@link
-   * CoordinatorStateCheckpointStore#onRound}.
-   */
-  void onCheckpointRound(int partition) {
-    disks.apply(partition).checkpoints().onRound(partition);
   }
 }

@@ -1,9 +1,7 @@
 package io.castellan.server.kafka.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LogReadResult;
@@ -19,7 +17,6 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,7 +85,7 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
   }
 
   @Override
-  public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
+  public ErrorCode read(int partition, BatchSink sink) {
     ThreadSafePartitionFacade handle = partitions.find(topic, partition);
     if (handle == null) {
       return ErrorCode.NOT_LEADER_OR_FOLLOWER;
@@ -96,17 +93,16 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
     LogView view = handle.view();
     ByteBuf buffer = Unpooled.buffer();
     try {
-      long offset = Math.max(fromOffset, view.logStartOffset());
-      long end = view.maxReadOffset(until);
+      long offset = view.logStartOffset();
+      long end = view.maxReadOffset(FetchIsolation.LOG_END);
       while (offset < end) {
-        LogReadResult read = view.read(offset, loadBufferBytes, until, true);
+        LogReadResult read = view.read(offset, loadBufferBytes, FetchIsolation.LOG_END, true);
         if (read.error() != ErrorCode.NONE) {
           return read.error();
         }
         LogSegmentSlice slice = read.slice();
         if (slice == null) {
           // There is nothing more to read, because compaction removed the remaining records.
-          sink.onBatches(Unpooled.EMPTY_BUFFER, end);
           return ErrorCode.NONE;
         }
         long next = readBatches(slice, buffer.clear(), offset, sink);
@@ -154,42 +150,6 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         });
   }
 
-  @Override
-  public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
-    ThreadSafePartitionFacade handle = partitions.find(topic, partition);
-    Uuid topicId = handle == null ? null : handle.topicId();
-    if (handle == null || topicId == null || topicId.isZero()) {
-      return null;
-    }
-    LogView view = handle.view();
-    return offset <= view.logStartOffset()
-            || offset > view.logEndOffset()
-            || offset < view.cleanerOffset()
-        ? null
-        : new CoordinatorLogOffsetAndEpoch(
-            topicId, view.logStartOffset(), view.leaderEpochForOffset(offset - 1), offset);
-  }
-
-  @Override
-  public byte[] batchHeader(int partition, long offset) {
-    ThreadSafePartitionFacade handle = partitions.find(topic, partition);
-    LogSegmentSlice slice =
-        handle == null ? null : handle.view().read(offset, 1, FetchIsolation.LOG_END, true).slice();
-    if (slice == null) {
-      return new byte[0];
-    }
-    try {
-      byte[] header = new byte[Math.min(RecordBatch.HEADER_SIZE, slice.sizeInBytes())];
-      slice.readInto(Unpooled.wrappedBuffer(header).clear(), 0, header.length);
-      return header;
-    } catch (IOException | StorageException e) {
-      // Loading the partition from its log reports the error.
-      return new byte[0];
-    } finally {
-      slice.release();
-    }
-  }
-
   /**
    * Passes each complete record batch in a log segment slice to {@code sink}, and returns the
    * offset that follows the last of these batches.
@@ -210,7 +170,7 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         next = records.lastOffset() + 1;
         wholeBytes = records.position() + records.sizeInBytes();
       }
-      sink.onBatches(buffer.writerIndex(wholeBytes), next);
+      sink.onBatches(buffer.writerIndex(wholeBytes));
       return next;
     } finally {
       slice.release();

@@ -98,6 +98,10 @@ final class SingleBrokerTestCluster implements AutoCloseable {
     return zooKeeper.metrics();
   }
 
+  Path logDir() {
+    return logDir;
+  }
+
   /** Shuts the broker down cleanly and starts it again. */
   void restart() throws Exception {
     restart(() -> null);
@@ -115,6 +119,15 @@ final class SingleBrokerTestCluster implements AutoCloseable {
    * shutdown would write.
    */
   void restartAsIfKilled() throws Exception {
+    restartAsIfKilled(copy -> {});
+  }
+
+  /** Changes the log directory of a stopped broker. */
+  interface Damage {
+    void apply(Path logDir) throws Exception;
+  }
+
+  void restartAsIfKilled(Damage damage) throws Exception {
     Path snapshot = root.resolve(logDir.getFileName() + "-left");
     try (Stream<Path> files = Files.walk(logDir)) {
       for (Path file : files.toList()) {
@@ -122,6 +135,7 @@ final class SingleBrokerTestCluster implements AutoCloseable {
       }
     }
     broker.close();
+    damage.apply(snapshot);
     logDir = snapshot;
     broker = start();
   }

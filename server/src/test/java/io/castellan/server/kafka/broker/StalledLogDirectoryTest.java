@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.simulation.files.FaultyDisk;
@@ -140,13 +141,7 @@ class StalledLogDirectoryTest {
                 .listConsumerGroupOffsets("group")
                 .partitionsToOffsetAndMetadata()
                 .get(30, TimeUnit.SECONDS));
-        assertEquals(
-            List.of(second.resolve(".castellan_coordinators")),
-            disk.operations().stream()
-                .map(SimulatedFileOperation::path)
-                .filter(path -> path.endsWith(".castellan_coordinators"))
-                .distinct()
-                .toList());
+        assertTrue(Files.isDirectory(second.resolve("__consumer_offsets-0")));
       } finally {
         disk.heal();
       }

@@ -22,7 +22,6 @@ import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.CoordinatorStateCheckpointStore;
 import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.admin.DeleteRecordsHandler;
@@ -195,12 +194,12 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
         new InitProducerIdHandler(
             new ProducerIdManager(
                 idLane::execute, done -> done.accept(new ProducerIdBlock(4000, 4999))),
-            noTransactions(lanes, dir),
+            noTransactions(lanes),
             1000));
     listener.accept();
   }
 
-  private CoordinatorRouter<TransactionCoordinatorShard> noTransactions(LaneGroup lanes, Path dir) {
+  private CoordinatorRouter<TransactionCoordinatorShard> noTransactions(LaneGroup lanes) {
     CoordinatorLog log =
         new PartitionBackedCoordinatorLog(
             TransactionStateTopic.NAME,
@@ -213,13 +212,11 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
             lanes,
             new CoordinatorShardLoader<>(
                 TransactionStateTopic.NAME,
-                idLane,
                 () ->
                     new TransactionCoordinatorShard(
                         new TxnCoordinatorOptions(1000, 1000, 1000), markers -> {}, () -> false),
                 log,
-                new CoordinatorStateCheckpointStore(
-                    TransactionStateTopic.NAME, dir.resolve("none"), log, Runnable::run)),
+                partition -> idLane),
             Compression.NONE),
         () -> 0);
   }

@@ -45,10 +45,9 @@ class CoordinatorLeadershipListenerTest {
           lanes,
           new CoordinatorShardLoader<>(
               "internal",
-              Runnable::run,
               EmptyShard::new,
               log,
-              CoordinatorStateCheckpointStore.none("internal", log)),
+              partition -> Runnable::run),
           Compression.NONE);
   private final FakeHost host = new FakeHost();
   private final CoordinatorLeadershipListener leadership =

@@ -20,7 +20,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -32,7 +31,6 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 
 class CoordinatorRuntimeTest {
   private final ManualClock clock = new ManualClock();
@@ -48,17 +46,14 @@ class CoordinatorRuntimeTest {
   private final FakeCoordinatorLog log = new FakeCoordinatorLog();
   private final Deque<Runnable> loads = new ArrayDeque<>();
   private final List<FakeShard> shards = new ArrayList<>();
-  @TempDir static Path directory;
   private final CoordinatorRuntime<FakeShard> runtime =
       new CoordinatorRuntime<>(
           lanes,
           new CoordinatorShardLoader<>(
               "topic",
-              loads::add,
               this::createShard,
               log,
-              new CoordinatorStateCheckpointStore(
-                  "topic", directory.resolve("none"), log, Runnable::run)),
+              partition -> loads::add),
           Compression.NONE);
   private final List<String> results = new ArrayList<>();
 
@@ -194,24 +189,6 @@ class CoordinatorRuntimeTest {
     lead(3, 0);
 
     assertEquals(List.of("a=1", "aa=null", "committed=2", "loaded"), shards.get(0).events);
-  }
-
-  /** The checkpoint is delayed so that other shards, whose clients are waiting, can load first. */
-  @Test
-  void coordinatorStartsCheckpointOneMinuteAfterLoadingLargeLog() {
-    RecordBatchBuilder batch = new RecordBatchBuilder(log.content);
-    for (int i = 0; i < CoordinatorStateCheckpointStore.RECORDS_PER_ROUND; i++) {
-      batch.append(1, bytes("a"), bytes("1"));
-    }
-    batch.finish();
-    lead(3, 0);
-    log.readFrom = -1;
-    clock.advanceMs(59_000);
-    drain();
-    assertEquals(-1, log.readFrom);
-    clock.advanceMs(1_000);
-    drain();
-    assertEquals(0, log.readFrom);
   }
 
   @Test

@@ -9,7 +9,6 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.server.kafka.log.FetchIsolation;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -153,15 +152,14 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
   public void load(CoordinatorShard shard) {
     CoordinatorLoader loader =
         new CoordinatorLoader(
-            new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()), 0);
-    read(0, 0, FetchIsolation.LOG_END, loader);
+            new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()));
+    read(0, loader);
     shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorResult());
   }
 
   @Override
-  public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
+  public ErrorCode read(int partition, BatchSink sink) {
     for (Entry entry : entries) {
-      if (entry.offset >= fromOffset) {
         ByteBuf batch = Unpooled.buffer();
         RecordBatchBuilder builder = new RecordBatchBuilder(batch).baseOffset(entry.offset);
         if (entry.producerId >= 0) {
@@ -173,11 +171,10 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
           builder.marker(1, new ControlRecord(entry.markerType, 0)).finish();
         }
         try {
-          sink.onBatches(batch, entry.offset + 1);
+          sink.onBatches(batch);
         } catch (InvalidRecordException e) {
           throw new AssertionError(e);
         }
-      }
     }
     return ErrorCode.NONE;
   }
@@ -185,15 +182,5 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
   @Override
   public void awaitReplication(int partition, Consumer<ErrorCode> onReplicated) {
     onReplicated.accept(ErrorCode.NONE);
-  }
-
-  @Override
-  public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
-    return null;
-  }
-
-  @Override
-  public byte[] batchHeader(int partition, long offset) {
-    return new byte[0];
   }
 }

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import java.io.IOException;
@@ -55,7 +54,7 @@ class PartitionBackedCoordinatorLogTest {
 
   @Test
   void readDeliversRecordBatchesOneAtATime() {
-    assertEquals(List.of(1L, 2L), read(ErrorCode.NONE));
+    assertEquals(List.of(0L, 1L), read(ErrorCode.NONE));
   }
 
   @Test
@@ -74,7 +73,7 @@ class PartitionBackedCoordinatorLogTest {
     List<Long> offsets = new ArrayList<>();
     assertEquals(
         expected,
-        log.read(0, 0, FetchIsolation.LOG_END, (batches, nextOffset) -> offsets.add(nextOffset)));
+        log.read(0, batches -> offsets.add(batches.getLong(0))));
     return offsets;
   }
 

@@ -6,7 +6,6 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.CoordinatorStateCheckpointStore;
 import io.castellan.server.kafka.coordinator.InMemoryCompactedCoordinatorLog;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.Group;
@@ -45,10 +44,9 @@ public final class SimulatedOffsetCoordinator {
           lanes,
           new CoordinatorShardLoader<>(
               "offsets",
-              Runnable::run,
               SimulatedOffsetCoordinator::shard,
               log,
-              CoordinatorStateCheckpointStore.none("offsets", log)),
+              partition -> Runnable::run),
           Compression.NONE);
   private int epoch;
 

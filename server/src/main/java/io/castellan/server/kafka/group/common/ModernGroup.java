@@ -35,7 +35,7 @@ public interface ModernGroup extends Group {
 
   /**
    * Applies a record during log replay. For each key, the latest value arrives last. Records with
-   * different keys may arrive in any order, because a checkpoint does not preserve log order.
+   * different keys may arrive in any order, because compaction keeps only the latest of each key.
    *
    * @param keyVersion the record type
    * @param name the rest of the key after the group id, such as a member id; empty if there is none

@@ -7,21 +7,17 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
-import io.castellan.server.kafka.coordinator.CoordinatorLogOffsetAndEpoch;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.CoordinatorStateCheckpointStore;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
-import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class SyncGroupHandlerTest {
@@ -35,23 +31,13 @@ class SyncGroupHandlerTest {
     }
 
     @Override
-    public ErrorCode read(int partition, long fromOffset, FetchIsolation until, BatchSink sink) {
+    public ErrorCode read(int partition, BatchSink sink) {
       throw new AssertionError("unexpected read");
     }
 
     @Override
     public void awaitReplication(int partition, Consumer<ErrorCode> whenSettled) {
       throw new AssertionError("unexpected call before the log was loaded");
-    }
-
-    @Override
-    public @Nullable CoordinatorLogOffsetAndEpoch prefix(int partition, long offset) {
-      return null;
-    }
-
-    @Override
-    public byte[] batchHeader(int partition, long offset) {
-      return new byte[0];
     }
   }
 
@@ -73,12 +59,11 @@ class SyncGroupHandlerTest {
             lanes,
             new CoordinatorShardLoader<>(
                 "topic",
-                load -> {},
                 () -> {
                   throw new AssertionError("unexpected shard creation");
                 },
                 log,
-                CoordinatorStateCheckpointStore.none("topic", log)),
+                partition -> load -> {}),
             Compression.NONE);
     try (KafkaHandlerTestHarness harness = new KafkaHandlerTestHarness()) {
       lanes.start();
