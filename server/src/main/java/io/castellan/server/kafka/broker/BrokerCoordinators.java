@@ -20,9 +20,12 @@ import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
 import io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnChannel;
 import io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnManager;
+import io.castellan.server.kafka.txn.rpc.InDoubtResolver;
+import io.castellan.server.kafka.txn.rpc.TxnLogReader;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerChannel;
 import io.castellan.server.kafka.txn.rpc.TxnPartitionVerificationMetrics;
+import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MBeanNamePrefix;
@@ -48,6 +51,8 @@ final class BrokerCoordinators implements AutoCloseable {
   private final PerBrokerClientCache<AddPartitionsToTxnChannel> addPartitionsClients;
   private final TxnPartitionVerificationMetrics addPartitionsMetrics =
       new TxnPartitionVerificationMetrics();
+  private final PerBrokerClientCache<BrokerClient> txnLogClients;
+  private final InDoubtResolver inDoubtResolver;
   private final GroupCoordinatorService groups;
   private final GroupLagCollector lagCollector;
   private final TransactionCoordinatorService transactions;
@@ -112,6 +117,14 @@ final class BrokerCoordinators implements AutoCloseable {
     this.addPartitionsClients =
         interBroker.perBroker(txnClientConfig, AddPartitionsToTxnChannel::new);
     this.transactions = new TransactionCoordinatorService(config, host, markers, markerClients);
+    this.txnLogClients = interBroker.perBroker(txnClientConfig);
+    this.inDoubtResolver =
+        new InDoubtResolver(
+            runtime.startLane("txn-recovery"),
+            metadataCache::image,
+            new TxnLogReader(storage.partitions(), transactions.log(), txnLogClients),
+            markers);
+    storage.partitions().setInDoubtListener(inDoubtResolver::resolve);
     this.txnPartitionVerifier =
         new AddPartitionsToTxnManager(
             transactions.shards(),
@@ -219,6 +232,7 @@ final class BrokerCoordinators implements AutoCloseable {
     if (!before.brokers().keySet().equals(after.brokers().keySet())) {
       markerClients.retain(after.brokers().keySet());
       addPartitionsClients.retain(after.brokers().keySet());
+      txnLogClients.retain(after.brokers().keySet());
       lagCollector.retain(after.brokers().keySet());
       shares.retain(after.brokers().keySet());
     }
@@ -254,6 +268,8 @@ final class BrokerCoordinators implements AutoCloseable {
     shares.close();
     lagCollector.close();
     groupProtocolCheck.close();
+    inDoubtResolver.close();
+    txnLogClients.close();
     markerClients.close();
     addPartitionsClients.close();
   }

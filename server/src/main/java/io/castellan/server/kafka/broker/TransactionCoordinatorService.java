@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
@@ -29,6 +30,7 @@ final class TransactionCoordinatorService {
   private final CoordinatorRuntime<TransactionCoordinatorShard> runtime;
   private final CoordinatorRouter<TransactionCoordinatorShard> shards;
   private final Supplier<ClusterImage> cluster;
+  private final CoordinatorLog log;
 
   /**
    * Creates the transaction coordinator.
@@ -57,18 +59,20 @@ final class TransactionCoordinatorService {
                     .resume(
                         sent.transactionalId(),
                         (shard, nowMs, out) -> shard.onMarkers(sent, outcomes, nowMs, out)));
+    this.log =
+        new PartitionBackedCoordinatorLog(
+            TransactionStateTopic.NAME,
+            host.partitions(),
+            PartitionAppendRequest.ACKS_ALL,
+            WRITE_TIMEOUT_MS,
+            limits.loadBufferBytes());
     this.runtime =
         host.createRuntime(
             TransactionStateTopic.NAME,
             () ->
                 new TransactionCoordinatorShard(
                     settings, markers, this::isTransactionVersionFinalized),
-            new PartitionBackedCoordinatorLog(
-                TransactionStateTopic.NAME,
-                host.partitions(),
-                PartitionAppendRequest.ACKS_ALL,
-                WRITE_TIMEOUT_MS,
-                limits.loadBufferBytes()),
+            log,
             Compression.NONE);
     this.shards =
         new CoordinatorRouter<>(runtime, () -> host.partitionCount(TransactionStateTopic.NAME));
@@ -89,5 +93,9 @@ final class TransactionCoordinatorService {
 
   CoordinatorRuntime<TransactionCoordinatorShard> runtime() {
     return runtime;
+  }
+
+  CoordinatorLog log() {
+    return log;
   }
 }

@@ -16,14 +16,14 @@ import org.jspecify.annotations.Nullable;
  * Replays a partition's log to load a coordinator shard. Transactional records are applied at their
  * COMMIT marker; those of aborted or still open transactions are not. Not thread-safe.
  */
-final class CoordinatorLoader implements CoordinatorLog.BatchSink {
+public final class CoordinatorLoader implements CoordinatorLog.BatchSink {
   private final CoordinatorRecordReplayListener sink;
   private final Records records = new Records();
   private final EntryReader reader = new EntryReader(Expansion.MAX_BYTES);
   private final PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
   private long recordCount;
 
-  CoordinatorLoader(CoordinatorRecordReplayListener sink) {
+  public CoordinatorLoader(CoordinatorRecordReplayListener sink) {
     this.sink = sink;
   }
 

@@ -33,8 +33,8 @@ public interface CoordinatorLog {
       int partition, int leaderEpoch, ByteBuf batch, BiConsumer<ErrorCode, Long> whenCommitted);
 
   /**
-   * Reads the log from its start up to the end that it has at the time of the call. Blocks the calling
-   * thread on disk I/O.
+   * Reads the log from its start up to the end that it has at the time of the call. Blocks the
+   * calling thread on disk I/O.
    *
    * @return {@code NONE}, or the error that stopped the read
    */
@@ -47,4 +47,9 @@ public interface CoordinatorLog {
    * @param onReplicated receives {@code NONE} or an error, on any thread
    */
   void awaitReplication(int partition, Consumer<ErrorCode> onReplicated);
+
+  /** Returns true if a crash may have removed the latest records of the partition for good. */
+  default boolean mayHaveLostTail(int partition) {
+    return false;
+  }
 }

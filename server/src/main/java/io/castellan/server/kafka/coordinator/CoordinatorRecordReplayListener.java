@@ -5,7 +5,7 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /** Receives the non-transactional and committed records of a coordinator log, in order. */
-interface CoordinatorRecordReplayListener {
+public interface CoordinatorRecordReplayListener {
   /**
    * Receives one record.
    *

@@ -286,6 +286,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
       loadResult
           .shard()
           .onLoaded(context.leaderEpoch, loadResult.loader().openTransactions(), now(context), out);
+      if (shardLog.mayHaveLostTail(context.partition)) {
+        loadResult.shard().onTailLost(now(context), out);
+      }
       return true;
     } catch (RuntimeException e) {
       log.error(

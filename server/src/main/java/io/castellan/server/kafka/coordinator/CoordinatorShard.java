@@ -42,6 +42,9 @@ public interface CoordinatorShard {
   void onLoaded(
       int leaderEpoch, KeysWrittenByOpenTransactions pending, long nowMs, CoordinatorResult out);
 
+  /** Called after {@link #onLoaded} if a crash may have removed the log's latest records. */
+  default void onTailLost(long nowMs, CoordinatorResult out) {}
+
   /** Called after the records of a committed transaction have been {@link #replay replayed}. */
   void onTransactionCommitted(long nowMs);
 

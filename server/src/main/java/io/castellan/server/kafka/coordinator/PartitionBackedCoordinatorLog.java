@@ -150,6 +150,12 @@ public final class PartitionBackedCoordinatorLog implements CoordinatorLog {
         });
   }
 
+  @Override
+  public boolean mayHaveLostTail(int partition) {
+    ThreadSafePartitionFacade handle = partitions.find(topic, partition);
+    return handle != null && handle.mayHaveLostTail();
+  }
+
   /**
    * Passes each complete record batch in a log segment slice to {@code sink}, and returns the
    * offset that follows the last of these batches.

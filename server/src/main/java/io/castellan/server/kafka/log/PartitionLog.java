@@ -71,6 +71,7 @@ public final class PartitionLog {
   private final PartitionLogOffsets offsets;
   private final JitteredSegmentRollTime rollAge;
   private final long checkpointedHighWatermark;
+  private final long lostTailOffset;
   private PartitionLogEventListener owner = PartitionLogEventListener.NONE;
   private @Nullable Runnable nextChangeListener;
   private boolean staged;
@@ -121,6 +122,7 @@ public final class PartitionLog {
             loaded.logStartOffset(), loaded.logEndOffset(), loaded.highWatermark());
     this.rollAge = new JitteredSegmentRollTime(topicPartition, config);
     this.checkpointedHighWatermark = loaded.highWatermark();
+    this.lostTailOffset = loaded.mayHaveLostTail() ? loaded.logEndOffset() : -1;
     this.verifying = segments.active().verification() != null;
     this.lastCheckedEndOffset = offsets.logEndOffset;
     producers.onHighWatermark(offsets.highWatermark);
@@ -195,6 +197,14 @@ public final class PartitionLog {
    */
   public long checkpointedHighWatermark() {
     return checkpointedHighWatermark;
+  }
+
+  /**
+   * Returns the log end offset at the time of loading if records after it may have been lost in a
+   * crash, and otherwise -1.
+   */
+  public long lostTailOffset() {
+    return lostTailOffset;
   }
 
   /** Applies a new topic config. */
@@ -723,6 +733,13 @@ public final class PartitionLog {
   public Map<Long, ProducerLastOffsetAndEpoch> lastRecords() {
     prepareForChange();
     return producers.lastRecords();
+  }
+
+  /** Returns the state of a producer that has an open transaction, or null. */
+  public @Nullable ActiveProducer openTransaction(long producerId) {
+    ownerCheck.run();
+    ProducerStateEntry producer = producers.get(producerId);
+    return producer == null || producer.txnFirstOffset < 0 ? null : producer.toActiveProducer();
   }
 
   /** Returns the active producers in no particular order. */

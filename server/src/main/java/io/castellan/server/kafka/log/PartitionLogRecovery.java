@@ -96,7 +96,8 @@ public final class PartitionLogRecovery {
       long logStartOffset,
       long logEndOffset,
       long recoveryPoint,
-      long highWatermark) {}
+      long highWatermark,
+      boolean mayHaveLostTail) {}
 
   private final TopicPartition topicPartition;
   private final Path directory;
@@ -119,6 +120,8 @@ public final class PartitionLogRecovery {
 
   /** Whether every batch of the log was scanned. */
   private boolean scannedFromStart;
+
+  private boolean truncated;
 
   private PartitionLogRecovery(
       TopicPartition topicPartition,
@@ -177,7 +180,8 @@ public final class PartitionLogRecovery {
         0,
         0,
         0,
-        0);
+        0,
+        false);
   }
 
   private LoadedLog run() {
@@ -227,7 +231,8 @@ public final class PartitionLogRecovery {
         logStart,
         end,
         recoveryPoint,
-        highWatermark);
+        highWatermark,
+        truncated || checkpoints.hostCrashed || end < highWatermark);
   }
 
   /**
@@ -659,6 +664,8 @@ public final class PartitionLogRecovery {
         end,
         problem);
     segment.truncateTail(validBytes);
+    // A preallocated segment ends in zeros after every crash.
+    truncated |= !config.preallocate();
     if (lostToPowerFailure && end < nextBaseOffset(index)) {
       // Delete the later segments only if the truncated segment now ends before the next segment's
       // base offset. If there is no such gap, the truncation removed only unused preallocated

@@ -10,6 +10,8 @@ import io.castellan.server.storage.StorageException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -26,6 +28,7 @@ import org.slf4j.event.Level;
 final class PartitionLogRepairer {
   private static final Logger log = LoggerFactory.getLogger(PartitionLogRepairer.class);
 
+  private final PartitionLog partitionLog;
   private final TopicPartition partition;
   private final Path directory;
   private final LogSegments segments;
@@ -44,6 +47,7 @@ final class PartitionLogRepairer {
       LogSegments segments,
       PartitionLogEventListener owner,
       Runnable publish) {
+    this.partitionLog = partitionLog;
     this.partition = partitionLog.topicPartition();
     this.directory = partitionLog.directory();
     this.config = partitionLog.config();
@@ -106,7 +110,8 @@ final class PartitionLogRepairer {
     if (segment.sizeInBytes() > 0) {
       owner.onRecordsLost(segment.baseOffset());
     }
-    segments.substitute(segment, null);
+    LogSegment markers = keepMarkers(segment, nextOffset);
+    segments.substitute(segment, markers);
     publish.run();
     segment.releaseByOwner();
     warn(
@@ -116,7 +121,26 @@ final class PartitionLogRepairer {
         segment.path(),
         segment.baseOffset(),
         nextOffset);
-    segment.deleteFiles();
+    if (markers == null) {
+      segment.deleteFiles();
+    }
+  }
+
+  /**
+   * Returns a segment of only the markers of a deleted one, or null if they end no transaction of
+   * an earlier segment.
+   */
+  private @Nullable LogSegment keepMarkers(LogSegment deleted, long nextOffset) {
+    GapMarkers markers = new GapMarkers(partitionLog, segments.array(), deleted);
+    if (!markers.startsInTransaction()) {
+      return null;
+    }
+    var nothing = new LogSegmentRepairer.Range(0, 0, deleted.baseOffset(), nextOffset);
+    LogSegment kept =
+        LogSegmentRepairer.rewrite(deleted, List.of(nothing), config.indexIntervalBytes(), markers);
+    // Retention goes by this time, because the markers have no timestamp.
+    kept.setLastModifiedMs(segments.floor(deleted.baseOffset() - 1).largestTimestampMs());
+    return kept;
   }
 
   private void copySegment(LogSegment segment, boolean missing) {
@@ -129,7 +153,11 @@ final class PartitionLogRepairer {
     }
     LogSegmentRepairer.Result copied =
         LogSegmentRepairer.copy(
-            segment, nextOffset, config.indexIntervalBytes(), owner::onRecordsLost);
+            segment,
+            nextOffset,
+            config.indexIntervalBytes(),
+            owner::onRecordsLost,
+            new GapMarkers(partitionLog, segments.array(), segment));
     if (copied.lostFrom() >= 0) {
       owner
           .logger()

@@ -5,6 +5,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,7 @@ public final class HostedPartitionRegistry {
 
   private final BrokerTopicStats topicStats = new BrokerTopicStats();
   private volatile Runnable onChange = () -> {};
+  private volatile @Nullable Consumer<InDoubtTransaction> onInDoubt;
 
   /**
    * Sets the listener for added and removed partitions.
@@ -30,6 +32,24 @@ public final class HostedPartitionRegistry {
    */
   public void setChangeListener(Runnable listener) {
     onChange = listener;
+  }
+
+  /**
+   * Sets who resolves transactions that are in doubt.
+   *
+   * @param listener runs on the partition's lane and must not block
+   */
+  public void setInDoubtListener(Consumer<InDoubtTransaction> listener) {
+    onInDoubt = listener;
+  }
+
+  /** Returns false if nothing will resolve the transaction. */
+  boolean reportInDoubt(InDoubtTransaction transaction) {
+    Consumer<InDoubtTransaction> listener = onInDoubt;
+    if (listener != null) {
+      listener.accept(transaction);
+    }
+    return listener != null;
   }
 
   /** Returns the traffic counters of the hosted topics. */

@@ -62,6 +62,7 @@ public final class Partition {
   private volatile DiskSpaceMonitor diskSpace;
   private final DelayedProduceQueue delayedProduces;
   private final ReplicaDataLossHandler dataLossHandler;
+  private final InDoubtGuard inDoubt;
   private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
   private final DelayedDeleteRecords delayedDeleteRecords = new DelayedDeleteRecords(this);
   private final ThreadSafePartitionFacade handle;
@@ -112,7 +113,7 @@ public final class Partition {
       LogDirectory directory,
       PartitionLog partitionLog,
       ReplicationConfigAndServices context,
-      BrokerTopicStats topicStats,
+      HostedPartitionRegistry registry,
       Runnable reportToController) {
     this.topicPartition = partitionLog.topicPartition();
     this.brokerId = brokerId;
@@ -125,7 +126,8 @@ public final class Partition {
     this.logDirectory = directory.path();
     this.diskSpace = logManager.diskSpace(directory);
     this.context = context;
-    this.topicStats = topicStats;
+    this.topicStats = registry.topicStats();
+    this.inDoubt = new InDoubtGuard(this, registry, partitionLog.lostTailOffset());
     this.delayedProduces = new DelayedProduceQueue(executor);
     this.handle = new ThreadSafePartitionFacade(this);
   }
@@ -161,6 +163,10 @@ public final class Partition {
 
   ThreadSafePartitionFacade handle() {
     return handle;
+  }
+
+  InDoubtGuard inDoubt() {
+    return inDoubt;
   }
 
   /** Returns the log. Except for its thread-safe methods, it may be used only on the lane. */
@@ -322,6 +328,7 @@ public final class Partition {
     commitAppends();
     onConfig(config);
     PartitionRole newRole = PartitionRole.of(partitionState, brokerId);
+    inDoubt.onRoleChange(role, newRole, brokerId);
     if (newRole.isLeader()) {
       makeLeader(partitionState);
       role = newRole;
@@ -479,6 +486,9 @@ public final class Partition {
     PartitionRole current = role;
     PartitionRole.Rejection rejection =
         current.checkAppend(append, brokerId, partitionLog.config().minInsyncReplicas());
+    if (rejection == null) {
+      rejection = inDoubt.check(append);
+    }
     if (rejection != null) {
       reject(append, rejected(rejection.error(), rejection.message()));
       return;

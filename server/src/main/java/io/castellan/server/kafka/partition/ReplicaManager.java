@@ -225,7 +225,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         directory,
         partitionLog,
         replicationContext,
-        registry.topicStats(),
+        registry,
         this::reportToController);
   }
 

@@ -62,6 +62,15 @@ public final class ThreadSafePartitionFacade implements FetchablePartition {
     return partition.isReadableOnAllIsr(offset);
   }
 
+  /**
+   * Returns true if a crash may have cut off the log where it ends now, and no other replica is in
+   * sync.
+   */
+  public boolean mayHaveLostTail() {
+    return role().isr().size() == 1
+        && view().logEndOffset() == partition.inDoubt().lostTailOffset();
+  }
+
   /** Returns the topic id, or null if the topic has none. */
   public @Nullable Uuid topicId() {
     return partition.topicId();

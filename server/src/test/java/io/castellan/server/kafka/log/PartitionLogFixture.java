@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.log;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import io.castellan.kafka.protocol.record.ControlRecord;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
@@ -227,5 +229,35 @@ public final class PartitionLogFixture implements AutoCloseable {
   public void close() {
     log.closeWithoutFlush();
     deletions.deleteDue(Long.MAX_VALUE);
+  }
+
+  /** Appends a transaction marker with producer epoch 0. */
+  public void appendMarker(long producerId, boolean committed, int leaderEpoch) {
+    ByteBuf marker = Unpooled.buffer();
+    new RecordBatchBuilder(marker).producer(producerId, (short) 0, -1, true)
+        .marker(NOW, new ControlRecord(committed ? ControlRecord.Type.COMMIT : ControlRecord.Type.ABORT, 0)).finish();
+    assertTrue(log.append(marker, leaderEpoch, NOW, AppendOrigin.COORDINATOR).isAppended());
+    log.updateHighWatermark(log.logEndOffset());
+  }
+
+  /** Gives the log an owner that lets it repair itself. */
+  public void allowRepair() {
+    log.setOwner(new PartitionLogEventListener() {
+      @Override
+      public RateLimitedPartitionLogger logger() {
+        return NONE.logger();
+      }
+
+      @Override
+      public boolean allowsRepair() {
+        return true;
+      }
+
+      @Override
+      public void onRecordsLost(long fromOffset) {}
+
+      @Override
+      public void onRepaired() {}
+    });
   }
 }

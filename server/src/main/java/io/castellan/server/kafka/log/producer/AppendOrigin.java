@@ -17,6 +17,8 @@ public enum AppendOrigin {
    * (KIP-890).
    */
   EPOCH_BUMPING_COORDINATOR,
+  /** The append is a marker that the leader writes in place of a lost one. */
+  RECOVERY,
   /**
    * The append was fetched from the partition's leader. Offsets and leader epochs are already
    * assigned and are kept.

@@ -45,7 +45,7 @@ public final class ProducerStateManager {
   }
 
   /** Returns a producer's state, or null if the producer is unknown. */
-  @Nullable ProducerStateEntry get(long producerId) {
+  public @Nullable ProducerStateEntry get(long producerId) {
     return producers.get(producerId);
   }
 

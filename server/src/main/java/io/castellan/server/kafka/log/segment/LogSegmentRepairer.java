@@ -2,11 +2,14 @@ package io.castellan.server.kafka.log.segment;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
 import java.io.EOFException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 
@@ -34,6 +37,15 @@ public final class LogSegmentRepairer {
    */
   record ValidRangeEnd(int position, long offset) {}
 
+  /** A sequence of valid batches, and the offset at which the log continues after it. */
+  public record Range(int from, int until, long endOffset, long nextOffset) {}
+
+  /** Supplies the batches that take the place of lost ones. */
+  public interface GapFiller {
+    /** Returns batches for the offsets that were lost after a range. Called for each, in order. */
+    ByteBuf fillAfter(List<Range> ranges, int index);
+  }
+
   private LogSegmentRepairer() {}
 
   /** Rebuilds the indexes from the log file, which is not modified. */
@@ -49,9 +61,61 @@ public final class LogSegmentRepairer {
    * @param onLoss receives the first lost offset before the corrupt file is replaced
    */
   public static Result copy(
-      LogSegment old, long endOffset, int indexIntervalBytes, LongConsumer onLoss) {
-    Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
+      LogSegment old,
+      long endOffset,
+      int indexIntervalBytes,
+      LongConsumer onLoss,
+      GapFiller filler) {
+    List<Range> ranges = new ArrayList<>();
     long lostFrom = -1;
+    int size = old.sizeInBytes();
+    long offset = old.baseOffset();
+    for (int from = 0; from >= 0 && from < size; ) {
+      ValidRangeEnd end =
+          scanValid(
+              SegmentBatchHeaderCursor.threadLocalForRecovery()
+                  .reset(old.path(), old.channel(), from, size),
+              offset,
+              endOffset,
+              size);
+      offset = end.offset;
+      if (from > 0 && end.position > from) {
+        Range previous = ranges.remove(ranges.size() - 1);
+        ranges.add(
+            new Range(previous.from, previous.until, previous.endOffset, baseOffsetAt(old, from)));
+      }
+      if (from == 0 || end.position > from) {
+        ranges.add(
+            new Range(from, end.position, offset, end.position == size ? offset : endOffset));
+      }
+      if (end.position < size && lostFrom < 0) {
+        lostFrom = offset;
+        onLoss.accept(lostFrom);
+      }
+      from =
+          end.position == size
+              ? size
+              : (int) SegmentTornWriteDetector.findValidBatchAfter(old, end.position, offset);
+    }
+    return new Result(rewrite(old, ranges, indexIntervalBytes, filler), lostFrom);
+  }
+
+  private static long baseOffsetAt(LogSegment segment, int position) {
+    SegmentBatchHeaderCursor cursor = segment.cursor(position, segment.sizeInBytes());
+    try {
+      cursor.next();
+      return cursor.baseOffset();
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(segment.path(), position, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /**
+   * Builds a replacement from ranges of a segment and the batches that fill the gaps after them.
+   */
+  public static LogSegment rewrite(
+      LogSegment old, List<Range> ranges, int indexIntervalBytes, GapFiller filler) {
+    Path copy = old.path().resolveSibling(old.path().getFileName() + SUFFIX);
     try {
       int bytes;
       try (FileChannel to =
@@ -60,32 +124,17 @@ public final class LogSegmentRepairer {
               StandardOpenOption.CREATE,
               StandardOpenOption.TRUNCATE_EXISTING,
               StandardOpenOption.WRITE)) {
-        int size = old.sizeInBytes();
-        long offset = old.baseOffset();
-        for (int from = 0; from >= 0 && from < size; ) {
-          ValidRangeEnd end =
-              scanValid(
-                  SegmentBatchHeaderCursor.threadLocalForRecovery()
-                      .reset(old.path(), old.channel(), from, size),
-                  offset,
-                  endOffset,
-                  size);
-          transfer(old, from, end.position, to);
-          offset = end.offset;
-          if (end.position < size && lostFrom < 0) {
-            lostFrom = offset;
-            onLoss.accept(lostFrom);
+        for (int i = 0; i < ranges.size(); i++) {
+          transfer(old, ranges.get(i).from, ranges.get(i).until, to);
+          for (ByteBuffer fill = filler.fillAfter(ranges, i).nioBuffer(); fill.hasRemaining(); ) {
+            to.write(fill);
           }
-          from =
-              end.position == size
-                  ? size
-                  : (int) SegmentTornWriteDetector.findValidBatchAfter(old, end.position, offset);
         }
         bytes = (int) to.position();
       } catch (IOException e) {
         throw StorageException.failed("write", copy, e);
       }
-      return new Result(install(old, copy, bytes, indexIntervalBytes), lostFrom);
+      return install(old, copy, bytes, indexIntervalBytes);
     } finally {
       SegmentFiles.delete(copy);
     }

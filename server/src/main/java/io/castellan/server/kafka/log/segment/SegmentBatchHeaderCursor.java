@@ -142,6 +142,10 @@ public final class SegmentBatchHeaderCursor {
     return size;
   }
 
+  public boolean isControlBatch() {
+    return magic() >= RecordBatch.MAGIC && batch().isControl();
+  }
+
   public byte magic() {
     return view.getByte(headerIndex + RecordBatch.MAGIC_OFFSET);
   }

@@ -258,6 +258,15 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   /**
+   * Aborts the open transactions. A lost record may have aborted one already, and its producer's
+   * next commit would then include the aborted records.
+   */
+  @Override
+  public void onTailLost(long nowMs, CoordinatorResult out) {
+    expiration.abortAll(nowMs, out);
+  }
+
+  /**
    * Called when a transactional write to {@code __transaction_state} commits, and schedules the
    * checks for expired transactional ids. Coordinators never make such writes, but a client with
    * write access can. Any transactional ids that the client added must expire like all others.

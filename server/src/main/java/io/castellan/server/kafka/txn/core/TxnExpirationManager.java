@@ -146,4 +146,18 @@ final class TxnExpirationManager {
           }
         });
   }
+
+  /** Aborts every open transaction and fences its producer. */
+  void abortAll(long nowMs, CoordinatorResult out) {
+    for (TransactionMetadataCacheEntry entry : entries.values()) {
+      TransactionMetadata current = entry.current;
+      if (current != null && current.state() == KafkaTransactionState.ONGOING) {
+        log.warn(
+            "Aborting a transaction whose latest state may have been lost in a crash transactionalId={} producerId={}",
+            entry.id,
+            current.producerId());
+        endTxnProcessor.fence(entry, (error, laterMs, next) -> {}, nowMs, out);
+      }
+    }
+  }
 }

@@ -65,11 +65,23 @@ public final class TxnMarkerAppender {
    */
   public void append(
       ThreadSafePartitionFacade partition, Marker marker, Consumer<ErrorCode> whenDone) {
+    append(
+        partition,
+        marker,
+        marker.bumpsEpoch ? AppendOrigin.EPOCH_BUMPING_COORDINATOR : AppendOrigin.COORDINATOR,
+        whenDone);
+  }
+
+  void append(
+      ThreadSafePartitionFacade partition,
+      Marker marker,
+      AppendOrigin origin,
+      Consumer<ErrorCode> whenDone) {
     ByteBuf batch = batchOf(marker);
     partition.append(
         new PartitionAppendRequest(
             batch,
-            marker.bumpsEpoch ? AppendOrigin.EPOCH_BUMPING_COORDINATOR : AppendOrigin.COORDINATOR,
+            origin,
             PartitionAppendRequest.ACKS_ALL,
             timeoutMs,
             result -> {

@@ -1,0 +1,208 @@
+package io.castellan.server.kafka.txn.rpc;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.kafka.coordinator.CoordinatorLog;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.txn.core.TransactionStateTopic;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+
+/**
+ * Reads a whole partition of {@code __transaction_state} from its leader, on this broker or
+ * another. Blocks the calling thread.
+ */
+public final class TxnLogReader {
+  private static final int FETCH_VERSION = 4;
+
+  /** The first version in which a new leader withholds a stale high watermark (KIP-207). */
+  private static final int LIST_OFFSETS_VERSION = 5;
+
+  private static final int FETCH_BYTES = 1 << 20;
+  private static final int TIMEOUT_SECONDS = 60;
+  private static final long LATEST = -1;
+  private static final long EARLIEST = -2;
+
+  private final HostedPartitionRegistry partitions;
+  private final CoordinatorLog localLog;
+  private final PerBrokerClientCache<BrokerClient> clients;
+
+  private static final class ReadException extends Exception {
+    private static final long serialVersionUID = 1L;
+    final ErrorCode error;
+
+    ReadException(ErrorCode error) {
+      this.error = error;
+    }
+  }
+
+  private record Fetched(short errorCode, ByteBuf batches) {}
+
+  public TxnLogReader(
+      HostedPartitionRegistry partitions,
+      CoordinatorLog localLog,
+      PerBrokerClientCache<BrokerClient> clients) {
+    this.partitions = partitions;
+    this.localLog = localLog;
+    this.clients = clients;
+  }
+
+  /** Returns {@code NONE} if the sink has received every committed record, or else the error. */
+  ErrorCode read(ClusterImage image, PartitionImage partition, CoordinatorLog.BatchSink sink) {
+    ThreadSafePartitionFacade local =
+        partitions.find(TransactionStateTopic.NAME, partition.partition());
+    if (local != null && local.role().isLeader()) {
+      return localLog.read(partition.partition(), sink);
+    }
+    BrokerClient client = clients.forBroker(image.broker(partition.leader()));
+    if (client == null) {
+      return ErrorCode.LEADER_NOT_AVAILABLE;
+    }
+    try {
+      readRemote(client, partition.partition(), sink);
+      return ErrorCode.NONE;
+    } catch (ReadException e) {
+      return e.error;
+    } catch (InvalidRecordException e) {
+      return ErrorCode.CORRUPT_MESSAGE;
+    }
+  }
+
+  private static void readRemote(BrokerClient client, int partition, CoordinatorLog.BatchSink sink)
+      throws ReadException, InvalidRecordException {
+    long end = listOffset(client, partition, LATEST);
+    long offset = end == 0 ? 0 : listOffset(client, partition, EARLIEST);
+    while (offset < end) {
+      ByteBuf batches = fetch(client, partition, offset);
+      long from = offset;
+      int wholeBytes = 0;
+      for (Records records = new Records().wrap(batches); records.next(); ) {
+        offset = records.lastOffset() + 1;
+        wholeBytes = records.position() + records.sizeInBytes();
+      }
+      if (offset <= from) {
+        // A quota has throttled the fetch.
+        throw new ReadException(ErrorCode.OFFSET_NOT_AVAILABLE);
+      }
+      sink.onBatches(batches.writerIndex(wholeBytes));
+    }
+  }
+
+  private static long listOffset(BrokerClient client, int partition, long timestamp)
+      throws ReadException {
+    var topic =
+        new ListOffsets.Request.Topic(
+            TransactionStateTopic.NAME,
+            List.of(new ListOffsets.Request.Partition(partition, -1, timestamp, 1)));
+    ListOffsets.Response.PartitionResponse result =
+        call(
+            client,
+            ApiKey.LIST_OFFSETS,
+            LIST_OFFSETS_VERSION,
+            new ListOffsets.Request(-1, (byte) 0, List.of(topic), 0),
+            ListOffsets.Response.class,
+            response -> response.topics().get(0).partitions().get(0));
+    check(result.errorCode());
+    return result.offset();
+  }
+
+  private static ByteBuf fetch(BrokerClient client, int partition, long offset)
+      throws ReadException {
+    var position =
+        new Fetch.Request.Partition(
+            partition, -1, offset, -1, -1, FETCH_BYTES, Uuid.ZERO, Long.MAX_VALUE);
+    var topic = new Fetch.Request.Topic(TransactionStateTopic.NAME, Uuid.ZERO, List.of(position));
+    var request =
+        new Fetch.Request(
+            null,
+            -1,
+            new Fetch.Request.ReplicaState(-1, -1),
+            0,
+            0,
+            FETCH_BYTES,
+            (byte) 0,
+            0,
+            -1,
+            List.of(topic),
+            List.of(),
+            "");
+    Fetched fetched =
+        call(
+            client, ApiKey.FETCH, FETCH_VERSION, request, Fetch.Response.class, TxnLogReader::copy);
+    check(fetched.errorCode);
+    return fetched.batches;
+  }
+
+  private static Fetched copy(Fetch.Response response) {
+    Fetch.Response.PartitionData data = response.responses().get(0).partitions().get(0);
+    return new Fetched(
+        data.errorCode(),
+        data.records() instanceof BufferedRecords records
+            ? Unpooled.copiedBuffer(records.buffer())
+            : Unpooled.EMPTY_BUFFER);
+  }
+
+  private static void check(short errorCode) throws ReadException {
+    if (errorCode != ErrorCode.NONE.code()) {
+      throw new ReadException(ErrorCode.forCode(errorCode));
+    }
+  }
+
+  /**
+   * Sends a request. {@code extract} runs on the event loop, while the response's buffer is valid.
+   */
+  private static <R extends Record, T> T call(
+      BrokerClient client,
+      ApiKey api,
+      int version,
+      Record request,
+      Class<R> responseType,
+      Function<R, T> extract)
+      throws ReadException {
+    CompletableFuture<R> response = new CompletableFuture<>();
+    CompletableFuture<T> result = response.thenApply(extract);
+    client.send(
+        api,
+        version,
+        request,
+        responseType,
+        new BrokerResponseCallback<R>() {
+          @Override
+          public void onResponse(R received) {
+            response.complete(received);
+          }
+
+          @Override
+          public void onFailure(String reason) {
+            response.completeExceptionally(new IOException(reason));
+          }
+        });
+    try {
+      return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      throw new ReadException(ErrorCode.NETWORK_EXCEPTION);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new ReadException(ErrorCode.NETWORK_EXCEPTION);
+    }
+  }
+}
