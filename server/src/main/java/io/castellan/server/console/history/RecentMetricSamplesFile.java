@@ -10,6 +10,8 @@ import java.nio.ByteBuffer;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Path;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * An append-only file that holds the metric samples that are not archived yet, so that they survive
@@ -20,6 +22,8 @@ import java.util.zip.CRC32C;
  * is never fsynced, because it shares a disk with Kafka's logs and only metric history is at risk.
  */
 final class RecentMetricSamplesFile implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RecentMetricSamplesFile.class);
+
   private static final int HEADER_BYTES = 2 * Integer.BYTES;
 
   /**
@@ -49,7 +53,14 @@ final class RecentMetricSamplesFile implements AutoCloseable {
         throw new IOException("another console uses " + path);
       }
       RecentMetricSamplesFile journal = new RecentMetricSamplesFile(file);
+      long length = file.length();
       journal.recover(table);
+      if (journal.validBytes < length) {
+        log.warn(
+            "Dropped a damaged or incomplete part of the console's metric history file={} bytes={}",
+            path,
+            length - journal.validBytes);
+      }
       return journal;
     } catch (IOException | RuntimeException e) {
       file.close();

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -88,6 +89,44 @@ public final class LeaderEpochFileCache {
     }
   }
 
+  /**
+   * Checks the entries against the batches on both sides of each epoch's start and at both ends of
+   * the log, and rebuilds them if they differ. The file has no checksum.
+   *
+   * @return true if they were rebuilt
+   */
+  boolean verify(List<LogSegment> segments, long startOffset, long endOffset) {
+    TreeSet<Long> offsets = new TreeSet<>(List.of(startOffset, endOffset - 1));
+    entries.forEach(entry -> offsets.addAll(List.of(entry.startOffset - 1, entry.startOffset)));
+    int index = 0;
+    for (long offset : offsets.subSet(startOffset, endOffset)) {
+      while (index + 1 < segments.size() && segments.get(index + 1).baseOffset() <= offset) {
+        segments.get(index++).closeFiles();
+      }
+      if (contradicts(segments.get(index), offset)) {
+        log.warn(
+            "Leader epoch checkpoint does not match the log; rebuilding it file={} offset={}",
+            checkpoint.path(),
+            offset);
+        rebuild(segments);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean contradicts(LogSegment segment, long offset) {
+    try {
+      SegmentBatchHeaderCursor batch = segment.find(offset, segment.sizeInBytes());
+      return batch != null
+          && batch.leaderEpoch() >= 0
+          && batch.leaderEpoch() != epochForOffset(entries, Math.max(offset, batch.baseOffset()));
+    } catch (StorageException e) {
+      // An unreadable batch proves nothing, and fails only the requests that read it.
+      return false;
+    }
+  }
+
   private static int firstEpoch(LogSegment segment) {
     SegmentBatchHeaderCursor cursor = segment.cursor(0, segment.sizeInBytes());
     try {
@@ -116,6 +155,10 @@ public final class LeaderEpochFileCache {
       long startOffset = CheckpointFileFormat.parseLong(line[1], path);
       if (!entries.isEmpty() && entries.get(entries.size() - 1).epoch >= epoch) {
         throw StorageException.corrupt(path, "epoch: " + epoch + " (expected: ascending)");
+      }
+      if (!entries.isEmpty() && entries.get(entries.size() - 1).startOffset > startOffset) {
+        throw StorageException.corrupt(
+            path, "start offset: " + startOffset + " (expected: ascending)");
       }
       entries.add(new Entry(epoch, startOffset));
     }

@@ -325,14 +325,14 @@ public final class LogView {
       int index, int from, long offset, int maxBytes, long limit, boolean minOneBatch) {
     LogSegment segment = segments[index];
     int until = positionOf(limit, index);
-    if (from >= until) {
-      return null;
-    }
     int position = from;
     int firstBatchBytes = 0;
     // Look up the file position of the first batch to read. The lookup is skipped for a read of the
     // most recent append that fits in maxBytes, because that append's position is already known.
-    if (!isInLastAppend(index, offset) || offset > lastAppendOffset || maxBytes < until - from) {
+    if (from >= until
+        || !isInLastAppend(index, offset)
+        || offset > lastAppendOffset
+        || maxBytes < until - from) {
       SegmentBatchHeaderCursor cursor = segment.findFrom(from, offset, until);
       if (cursor == null) {
         return null;

@@ -699,7 +699,7 @@ public final class PartitionLog {
         || Arrays.stream(segments.array())
             .anyMatch(
                 segment ->
-                    segment.isDamaged() || segment.isLogMissing() || segment.isIndexMissing())) {
+                    segment.isDamaged() || segment.isLogMissing() || segment.needsReindex())) {
       new PartitionLogRepairer(this, segments, owner, this::onSegmentsRepaired).run();
       repairPending = true;
     }

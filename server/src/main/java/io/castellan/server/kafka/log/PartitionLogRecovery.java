@@ -11,6 +11,7 @@ import io.castellan.server.kafka.log.segment.RecordTimestampAndOffset;
 import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.kafka.log.segment.SegmentIndexes;
+import io.castellan.server.kafka.log.segment.SegmentTimestampSearch;
 import io.castellan.server.kafka.log.segment.SegmentTornWriteDetector;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
@@ -213,6 +214,9 @@ public final class PartitionLogRecovery {
     LogSegment[] all = segments.toArray(new LogSegment[0]);
     long logStart = Math.max(checkpoints.logStartOffset, segments.get(0).baseOffset());
     epochs.truncateFromEnd(end);
+    if (!resumedFromMark && !scannedFromStart && epochs.verify(segments, logStart, end)) {
+      writeEpochs();
+    }
     epochs.truncateFromStart(logStart);
     ProducerStateSnapshotFile.deleteStray(directory, segments, end);
     ProducerStateManager producers = producers(all, logStart, end);
@@ -269,7 +273,11 @@ public final class PartitionLogRecovery {
 
   private boolean loadIndexes(int index) {
     LogSegment segment = segments.get(index);
-    return segment.loadIndexes(nextBaseOffset(index)) && !txnIndexes.isIndexLost(segment);
+    boolean valid = segment.loadIndexes(nextBaseOffset(index)) && !txnIndexes.isIndexLost(segment);
+    if (index < segments.size() - 1) {
+      segment.closeFiles();
+    }
+    return valid;
   }
 
   /**
@@ -408,6 +416,11 @@ public final class PartitionLogRecovery {
             : ActiveSegmentRecoveryCheckpoint.read(directory, HostCrashDetector.currentBootId());
     int position = mark == null ? -1 : positionOf(mark, active);
     if (mark == null || position < 0) {
+      if (mark != null && mark.offset() > active.baseOffset()) {
+        LOG.warn(
+            "Indexes or recovery mark do not match the segment; scanning all of it segment={}",
+            active.path());
+      }
       return -1;
     }
     progress.onSegment(topicPartition, active.path(), 0);
@@ -444,6 +457,9 @@ public final class PartitionLogRecovery {
     }
     indexes.truncateTo(mark.offset());
     RecordTimestampAndOffset largest = indexes.times().last();
+    if (SegmentTimestampSearch.contradictsBatches(active, largest, active.sizeInBytes())) {
+      return -1;
+    }
     SegmentBatchHeaderCursor cursor = active.cursorFrom(mark.offset());
     long end = -1;
     int epoch = LeaderEpochFileCache.UNDEFINED_EPOCH;

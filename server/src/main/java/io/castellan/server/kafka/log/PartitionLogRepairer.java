@@ -92,9 +92,7 @@ final class PartitionLogRepairer {
     PostRecoverySegmentCrcCheck verification = segment.verification();
     if (missing && segment != segments.active()) {
       dropSegment(segment);
-    } else if (missing
-        || segment.isDamaged()
-        || (verification != null && segment.isIndexMissing())) {
+    } else if (missing || segment.isDamaged() || (verification != null && segment.needsReindex())) {
       copySegment(segment, missing);
     } else if (segment.isIndexMissing()) {
       replace(segment, LogSegmentRepairer.reindex(segment, config.indexIntervalBytes()));
@@ -102,6 +100,9 @@ final class PartitionLogRepairer {
           "Index was deleted while the server was running; rebuilt it",
           "segment={}",
           segment.path());
+    } else if (segment.needsReindex()) {
+      replace(segment, LogSegmentRepairer.reindex(segment, config.indexIntervalBytes()));
+      warn("Index is damaged; rebuilt it", "file={}", String.valueOf(segment.damagedIndex()));
     }
   }
 

@@ -36,7 +36,15 @@ final class BrokerZkSessionCredentialsFile {
   @Nullable ZkSessionCredentials read() {
     try {
       String line = file == null ? null : file.read();
-      return line == null ? null : ZkSessionCredentials.fromLine(line);
+      if (file == null || line == null || line.isEmpty()) {
+        return null;
+      }
+      // Damage that leaves the line well-formed is caught by ZooKeeper, which checks the password.
+      ZkSessionCredentials session = ZkSessionCredentials.fromLine(line);
+      if (session == null) {
+        throw StorageException.corrupt(file.path(), "the line is malformed");
+      }
+      return session;
     } catch (StorageException unreadable) {
       log.warn(
           "Cannot read the file with the broker's previous ZooKeeper session ID and password;"

@@ -172,7 +172,7 @@ public final class LogManager implements AutoCloseable {
     Uuid logTopicId = partition.topicId();
     if (logTopicId == null) {
       Path directory = partition.log().directory();
-      logTopicId = readTopicId(partition);
+      logTopicId = readTopicId(partition, topicId);
       if (logTopicId == null) {
         logTopicId = topicId;
         partition
@@ -192,11 +192,13 @@ public final class LogManager implements AutoCloseable {
    * Reads the topic id from {@code partition.metadata}. Returns null for a missing or corrupt file,
    * which is then rebuilt from the controller's id.
    */
-  private static @Nullable Uuid readTopicId(Partition partition) {
+  private static @Nullable Uuid readTopicId(Partition partition, Uuid expected) {
     String problem = "the file is missing";
     try {
       Uuid logTopicId = PartitionMetadataFile.read(partition.log().directory());
-      if (logTopicId != null || partition.log().logEndOffset() == 0) {
+      if (logTopicId != null && PartitionMetadataFile.isDamagedCopy(logTopicId, expected)) {
+        problem = "one character of the topic id is wrong";
+      } else if (logTopicId != null || partition.log().logEndOffset() == 0) {
         return logTopicId;
       }
     } catch (StorageException e) {

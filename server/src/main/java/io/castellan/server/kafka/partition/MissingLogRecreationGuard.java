@@ -3,13 +3,17 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.storage.TextChecksum;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
-import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Prevents the creation of an empty log in place of one that this broker should have. If an empty
@@ -28,6 +32,8 @@ import java.util.concurrent.ConcurrentHashMap;
  * may be unset for a new partition after a controller failover.
  */
 final class MissingLogRecreationGuard {
+  private static final Logger log = LoggerFactory.getLogger(MissingLogRecreationGuard.class);
+
   private static final String MARKER_FILE = ".castellan_new_disk";
 
   private static final String HEADER =
@@ -46,12 +52,14 @@ final class MissingLogRecreationGuard {
    */
   static void recordPossiblyLost(LogDirectory directory, Collection<TopicPartition> assigned) {
     CheckpointFile file = new CheckpointFile(directory.path().resolve(MARKER_FILE));
-    String existing = file.read();
-    StringBuilder text =
-        new StringBuilder(
-            existing != null && existing.startsWith(HEADER) ? existing : HEADER + "\n");
+    List<String> existing = Files.exists(file.path()) ? read(file.path()) : List.of(HEADER);
+    if (!existing.contains(HEADER)) {
+      // A damaged file already stands for every partition.
+      return;
+    }
+    StringBuilder text = new StringBuilder(String.join("\n", existing)).append('\n');
     assigned.forEach(partition -> text.append(partition).append('\n'));
-    file.write(text.toString());
+    file.write(TextChecksum.append(text.toString()));
   }
 
   /**
@@ -62,7 +70,7 @@ final class MissingLogRecreationGuard {
     if (!Files.exists(marker)) {
       return false;
     }
-    Set<String> lines = markerContents.computeIfAbsent(marker, MissingLogRecreationGuard::read);
+    Set<String> lines = markerContents.computeIfAbsent(marker, file -> Set.copyOf(read(file)));
     return lines.contains(partition.toString()) || !lines.contains(HEADER);
   }
 
@@ -101,8 +109,21 @@ final class MissingLogRecreationGuard {
     return "";
   }
 
-  private static Set<String> read(Path marker) {
+  /** Returns the lines of a marker file, or none if it is damaged. */
+  static List<String> read(Path marker) {
     String text = new CheckpointFile(marker).read();
-    return text == null ? Set.of() : new HashSet<>(text.lines().toList());
+    try {
+      List<String> lines =
+          text == null ? List.of() : TextChecksum.verify(text, marker).lines().toList();
+      if (text != null && !lines.contains(HEADER)) {
+        throw StorageException.corrupt(marker, "the first line is missing");
+      }
+      return lines;
+    } catch (StorageException e) {
+      log.warn(
+          "The list of logs that may have been lost with a disk is damaged; assuming that any log may have been file={}",
+          marker);
+      return List.of();
+    }
   }
 }

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.partition;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.storage.TextChecksum;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.OptionalLong;
@@ -33,7 +34,7 @@ final class ReplicaDataLossMarkerFile {
       String text = Files.exists(file) ? new CheckpointFile(file).read() : null;
       return text == null
           ? OptionalLong.empty()
-          : OptionalLong.of(Math.max(0, Long.parseLong(text.strip())));
+          : OptionalLong.of(Math.max(0, Long.parseLong(TextChecksum.verify(text, file).strip())));
     } catch (StorageException | NumberFormatException e) {
       log.warn(
           "Cannot read a replica's data loss marker file, so the first lost offset is unknown; the whole partition will be replicated again if another replica is in sync file={}",
@@ -48,7 +49,7 @@ final class ReplicaDataLossMarkerFile {
    */
   static void write(Path directory, long fromOffset) {
     try {
-      new CheckpointFile(directory.resolve(NAME)).write(fromOffset + "\n");
+      new CheckpointFile(directory.resolve(NAME)).write(TextChecksum.append(fromOffset + "\n"));
     } catch (StorageException e) {
       log.warn(
           "Failed to record on disk that a replica has lost records. Do not restart the broker until the replica has rejoined the ISR. directory={} firstLostOffset={} reason={}",

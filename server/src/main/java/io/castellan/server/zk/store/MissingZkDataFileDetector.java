@@ -1,6 +1,8 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.CheckpointFile;
+import io.castellan.server.storage.StorageException;
+import io.castellan.server.storage.TextChecksum;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -103,7 +105,7 @@ final class MissingZkDataFileDetector {
   void storeGap(ZkDataDirLayout layout) {
     long zxid = lostThroughZxid();
     if (zxid > 0 && zxid != readGap(layout)) {
-      gapFile(layout).write(Long.toString(zxid));
+      gapFile(layout).write(TextChecksum.append(zxid + "\n"));
     }
   }
 
@@ -116,8 +118,8 @@ final class MissingZkDataFileDetector {
     CheckpointFile file = gapFile(layout);
     String text = file.read();
     try {
-      return text == null ? 0 : Long.parseLong(text.trim());
-    } catch (NumberFormatException e) {
+      return text == null ? 0 : Long.parseLong(TextChecksum.verify(text, file.path()).trim());
+    } catch (NumberFormatException | StorageException e) {
       log.warn(
           "The file that marks a gap in the ZooKeeper transaction logs is corrupt; lagging"
               + " followers will be synced with a snapshot instead of from older logs file={}",

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ConsoleMetricHistoryConfig;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.derived.CopyOnWriteMap;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.server.storage.BitFlips;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,6 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the storage of the console's metric history, using simulated time. */
 class MetricHistoryStoreTest {
@@ -94,6 +98,26 @@ class MetricHistoryStoreTest {
       Files.delete(archive());
       assertEquals(List.of(3f), values(store, RATE, START + 2 * DAY, 7 * DAY));
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {MetricHistoryStore.ARCHIVE_FILE, MetricHistoryStore.JOURNAL_FILE})
+  void changedBitIsLoggedAndLosesOnlyTheHistoryOfItsFile(String name) throws Exception {
+    try (MetricHistoryStore store = open()) {
+      store.append(START, Map.of(RATE, 1f));
+      store.append(START + DAY, Map.of(RATE, 2f));
+    }
+    List<Float> kept = List.of(name.equals(MetricHistoryStore.ARCHIVE_FILE) ? 2f : 1f);
+    BitFlips.forEach(
+        directory.resolve(name),
+        30,
+        bit -> {
+          try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
+              MetricHistoryStore store = open()) {
+            assertEquals(kept, values(store, RATE, START + DAY, 7 * DAY), bit);
+            lines.assertOne(name);
+          }
+        });
   }
 
   @Test

@@ -39,7 +39,8 @@ class LogDirCheckpointWriterTest {
       broker.find(PARTITION).deleteRecords(3, 1000, (error, start) -> deleted.complete(error));
       assertEquals(ErrorCode.NONE, ReplicaManagerFixture.await(deleted));
     }
-    assertEquals("0\n1\none 0 3\n", read(directory, "log-start-offset-checkpoint"));
+    assertEquals(
+        "0\n2\none 0 3\n#crc32c 0 3284378634\n", read(directory, "log-start-offset-checkpoint"));
   }
 
   private static String read(Path directory, String checkpoint) throws IOException {

@@ -48,7 +48,8 @@ final class CleanShutdownFile {
   /** Returns true if the clean shutdown file exists and carries the possible-data-loss flag. */
   static boolean hasDataLossFlag(Path directory) {
     String text = file(directory).read();
-    return text != null && text.endsWith(DATA_LOSS_SUFFIX);
+    // Either end of the flag counts, so that damage cannot clear it.
+    return text != null && (text.contains("records") || text.contains("lacking"));
   }
 
   /** Writes and fsyncs the clean shutdown file. */

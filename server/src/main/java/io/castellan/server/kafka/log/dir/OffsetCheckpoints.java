@@ -241,7 +241,7 @@ public final class OffsetCheckpoints {
           new NoSuchFileException(
               path.toString(), null, "the directory was removed or its volume unmounted"));
     }
-    new OffsetCheckpointFile(path.resolve(checkpoint)).write(offsets);
+    new OffsetCheckpointFile(path.resolve(checkpoint)).write(offsets, needsChecksum(checkpoint));
     expectedCheckpoints.add(checkpoint);
   }
 
@@ -303,7 +303,7 @@ public final class OffsetCheckpoints {
         !checkpoint.equals(RECOVERY_POINT_CHECKPOINT) || names.contains(checkpoint);
     if (present.size() < all.size() || (!initialized && !hasLogs)) {
       try {
-        file.write(present);
+        file.write(present, needsChecksum(checkpoint));
       } catch (StorageException e) {
         if (e.isFull()) {
           // The checkpoint file cannot be rewritten on a full disk, so it still lists deleted logs.
@@ -314,6 +314,15 @@ public final class OffsetCheckpoints {
       }
     }
     return present;
+  }
+
+  /**
+   * Returns true for the files in which a wrong offset deletes or revives records, and which the
+   * logs cannot confirm: a log start offset directly, and a cleaner offset by letting a tombstone
+   * expire before the value that it deletes.
+   */
+  private static boolean needsChecksum(String checkpoint) {
+    return checkpoint.equals(LOG_START_OFFSET_CHECKPOINT) || checkpoint.equals(CLEANER_CHECKPOINT);
   }
 
   private static String consequence(String checkpoint) {

@@ -5,6 +5,7 @@ import io.castellan.server.kafka.log.CheckpointFileFormat;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,9 @@ public final class PartitionMetadataFile {
 
   private static final String VERSION_LINE = "version: 0";
   private static final String TOPIC_ID = "topic_id: ";
+
+  /** A random id has more different characters than this; ids that are counted up have fewer. */
+  private static final int MIN_RANDOM_CHARS = 10;
 
   private PartitionMetadataFile() {}
 
@@ -41,6 +45,17 @@ public final class PartitionMetadataFile {
     } catch (IllegalArgumentException e) {
       throw StorageException.corrupt(file, String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Returns true if a stored id is a damaged copy of the controller's, and not that of an earlier
+   * topic of the same name. Ids are random, so two of them differ in about 60 bits.
+   */
+  public static boolean isDamagedCopy(Uuid stored, Uuid expected) {
+    String a = stored.toString();
+    String b = expected.toString();
+    return IntStream.range(0, a.length()).filter(i -> a.charAt(i) != b.charAt(i)).count() == 1
+        && a.chars().distinct().count() >= MIN_RANDOM_CHARS;
   }
 
   /** Writes and fsyncs the topic id. */

@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.zip.CRC32C;
 
 /**
  * A segment's {@code .txnindex} file: its aborted transactions in marker order. The file exists
@@ -37,6 +38,11 @@ public final class AbortedTxnIndex {
    * its unused slots.
    */
   private AbortedTxn[] backingArray = {};
+
+  /** The running checksum of the first {@link #checksummed} entries. */
+  private final CRC32C crc = new CRC32C();
+
+  private int checksummed;
 
   AbortedTxnIndex(Path path) {
     this.path = path;
@@ -64,6 +70,7 @@ public final class AbortedTxnIndex {
         loaded.add(txn);
       }
       entries = List.copyOf(loaded);
+      resetChecksum();
       backingArray = new AbortedTxn[0];
       // An empty file is corrupt, because the file is only created when its first entry is written.
       return !bytes.hasRemaining() && !loaded.isEmpty();
@@ -86,14 +93,7 @@ public final class AbortedTxnIndex {
    */
   public boolean append(AbortedTxn txn) {
     int count = entries.size();
-    ByteBuffer bytes =
-        ByteBuffer.allocate(ENTRY_BYTES)
-            .putShort(VERSION)
-            .putLong(txn.producerId())
-            .putLong(txn.firstOffset())
-            .putLong(txn.lastOffset())
-            .putLong(txn.lastStableOffset())
-            .flip();
+    ByteBuffer bytes = encode(txn);
     try (FileChannel file =
         FileChannel.open(path, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
       long position = (long) count * ENTRY_BYTES;
@@ -111,6 +111,32 @@ public final class AbortedTxnIndex {
     return count == 0;
   }
 
+  private static ByteBuffer encode(AbortedTxn txn) {
+    return ByteBuffer.allocate(ENTRY_BYTES)
+        .putShort(VERSION)
+        .putLong(txn.producerId())
+        .putLong(txn.firstOffset())
+        .putLong(txn.lastOffset())
+        .putLong(txn.lastStableOffset())
+        .flip();
+  }
+
+  /** Returns the CRC-32C of the first entries, or of all if there are fewer. */
+  public long checksum(int count) {
+    List<AbortedTxn> covered = entries.subList(0, Math.min(count, entries.size()));
+    if (covered.size() < checksummed) {
+      resetChecksum();
+    }
+    covered.subList(checksummed, covered.size()).forEach(txn -> crc.update(encode(txn)));
+    checksummed = covered.size();
+    return crc.getValue();
+  }
+
+  private void resetChecksum() {
+    crc.reset();
+    checksummed = 0;
+  }
+
   /** Removes the transactions whose abort markers are at or above the offset. */
   void truncateTo(long offset) {
     List<AbortedTxn> kept = entries.stream().filter(txn -> txn.lastOffset() < offset).toList();
@@ -126,6 +152,7 @@ public final class AbortedTxnIndex {
       throw StorageException.failed("truncate", path, e);
     }
     entries = kept;
+    resetChecksum();
     backingArray = new AbortedTxn[0];
   }
 

@@ -47,6 +47,7 @@ public final class LogSegment {
   private final long createdMs;
   private volatile Path path;
   private volatile int size;
+  private volatile @Nullable Path damagedIndex;
   private volatile OpenSegmentCache openFiles = OpenSegmentCache.UNBOUNDED;
 
   /**
@@ -154,7 +155,8 @@ public final class LogSegment {
             || (indexes.load(size)
                 && indexes.allEntriesBelow(endOffset)
                 && !lacksTimestamps()
-                && !lacksOffsets());
+                && !lacksOffsets()
+                && SegmentTimestampSearch.endsWithMaxTimestamp(this));
     sealed |= valid;
     return valid;
   }
@@ -220,6 +222,22 @@ public final class LogSegment {
   /** Returns true if an index file was deleted externally. */
   public boolean isIndexMissing() {
     return !filesNotCreated && indexes.isFileMissing();
+  }
+
+  /** Returns the index file in which a read found a wrong entry, or null. */
+  public @Nullable Path damagedIndex() {
+    return damagedIndex;
+  }
+
+  /** Has the indexes rebuilt. Thread-safe. */
+  void onWrongEntry(SparseIndex index) {
+    damagedIndex = index.path();
+    requestRepair();
+  }
+
+  /** Returns true if an index file was deleted or has a wrong entry. */
+  public boolean needsReindex() {
+    return damagedIndex != null || isIndexMissing();
   }
 
   /** Returns true if the {@link PostRecoverySegmentCrcCheck} has found a corrupt batch. */
@@ -699,23 +717,50 @@ public final class LogSegment {
    */
   public @Nullable SegmentBatchHeaderCursor findFrom(int from, long offset, int endPosition) {
     if (from >= endPosition) {
-      return null;
+      return from == 0 || startsBatchAtOrBelow(from, offset)
+          ? null
+          : findFromStart(from, offset, endPosition);
     }
     SegmentBatchHeaderCursor cursor = cursor(from, endPosition);
     try {
       while (cursor.next()) {
         if (cursor.lastOffset() >= offset) {
           boolean overshot = cursor.position() == from && cursor.baseOffset() > offset;
-          return overshot && from > 0 ? findFrom(0, offset, endPosition) : cursor;
+          return overshot && from > 0 ? findFromStart(from, offset, endPosition) : cursor;
         }
       }
-      return cursor.end() < endPosition && from > 0 ? findFrom(0, offset, endPosition) : null;
+      return cursor.end() < endPosition && from > 0 ? findFromStart(from, offset, endPosition) : null;
     } catch (InvalidRecordException e) {
       if (from > 0) {
-        return findFrom(0, offset, endPosition);
+        return findFromStart(from, offset, endPosition);
       }
       throw StorageException.corrupt(path, e.position(), String.valueOf(e.getMessage()));
     }
+  }
+
+  private boolean startsBatchAtOrBelow(int position, long offset) {
+    if (position != positionOf(offset)) {
+      // The position is not from the index, and its batch may not be written yet.
+      return true;
+    }
+    SegmentBatchHeaderCursor cursor = cursor(position, size);
+    try {
+      return cursor.next() && cursor.baseOffset() >= baseOffset && cursor.baseOffset() <= offset;
+    } catch (InvalidRecordException e) {
+      return false;
+    }
+  }
+
+  /**
+   * Repeats a search without the index, which is to blame if the batches then lead to the offset.
+   */
+  private @Nullable SegmentBatchHeaderCursor findFromStart(int from, long offset, int endPosition) {
+    boolean fromIndex = from == positionOf(offset);
+    SegmentBatchHeaderCursor cursor = findFrom(0, offset, endPosition);
+    if (cursor != null && fromIndex) {
+      onWrongEntry(indexes.offsets());
+    }
+    return cursor;
   }
 
   /** Truncates invalid bytes, which have no index entries, from the end of the file. */

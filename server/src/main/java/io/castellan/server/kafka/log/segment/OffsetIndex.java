@@ -81,11 +81,19 @@ public final class OffsetIndex extends SparseIndex {
 
   /**
    * Returns an exclusive upper bound on the offsets of the batches before the given file position.
-   * Returns -1 if the offset index has no entry at or after that position.
+   * Returns -1 if the offset index has no two entries at or after that position.
    */
   long upperBoundOffset(int position) {
     int index = floor((block, start) -> block.getInt(start + 4) < position) + 1;
-    return index >= count() ? -1 : baseOffset + entry(index).getInt(0) + 1;
+    if (index + 1 >= count()) {
+      return -1;
+    }
+    // Too low a bound would hide aborted transactions, so one damaged entry must not decide it.
+    int relative = entry(index).getInt(0);
+    ByteBuffer next = entry(index + 1);
+    return next.getInt(4) < position || next.getInt(0) <= relative
+        ? -1
+        : baseOffset + next.getInt(0) + 1;
   }
 
   /** Removes the entries at or above an offset. */

@@ -25,7 +25,11 @@ public final class SegmentTimestampSearch {
    */
   public static @Nullable TimestampAndOffset find(
       LogSegment segment, long timestamp, long fromOffset, int endPosition) {
-    RecordTimestampAndOffset before = segment.indexes().times().lookup(timestamp);
+    RecordTimestampAndOffset before = segment.indexes().times().lookup(timestamp - 1);
+    if (contradictsBatches(segment, before, endPosition)) {
+      segment.onWrongEntry(segment.indexes().times());
+      before = RecordTimestampAndOffset.NONE;
+    }
     long start = Math.max(before.offset(), fromOffset);
     SegmentBatchHeaderCursor cursor = segment.find(start, endPosition);
     if (cursor == null) {
@@ -43,6 +47,54 @@ public final class SegmentTimestampSearch {
       return null;
     } catch (InvalidRecordException e) {
       throw StorageException.corrupt(segment.path(), e.position(), String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Returns true if an intact batch at the entry's offset has another largest timestamp. */
+  public static boolean contradictsBatches(
+      LogSegment segment, RecordTimestampAndOffset entry, int endPosition) {
+    if (entry.timestamp() < 0) {
+      return entry.offset() >= 0;
+    }
+    try {
+      SegmentBatchHeaderCursor cursor = segment.find(entry.offset(), endPosition);
+      if (cursor == null) {
+        // The entry may be of an append that the caller cannot see yet.
+        return endPosition == segment.sizeInBytes();
+      }
+      if (cursor.maxTimestamp() == entry.timestamp() || cursor.magic() < RecordBatch.MAGIC) {
+        return false;
+      }
+      cursor.ensureValid();
+      return true;
+    } catch (InvalidRecordException | StorageException e) {
+      // A rebuild from unreadable batches would only take the log offline.
+      return false;
+    }
+  }
+
+  /**
+   * Returns true if the last time index entry of a closed segment agrees with its batch and with
+   * the segment's last batches. Retention deletes the segment by that entry.
+   */
+  static boolean endsWithMaxTimestamp(LogSegment segment) {
+    if (segment.sizeInBytes() == 0) {
+      return true;
+    }
+    RecordTimestampAndOffset last = segment.maxTimestamp();
+    if (contradictsBatches(segment, last, segment.sizeInBytes())) {
+      return false;
+    }
+    try {
+      for (SegmentBatchHeaderCursor cursor = segment.cursorFromLastEntry(); cursor.next(); ) {
+        if (cursor.maxTimestamp() > last.timestamp()) {
+          cursor.ensureValid();
+          return false;
+        }
+      }
+      return true;
+    } catch (InvalidRecordException e) {
+      return true;
     }
   }
 

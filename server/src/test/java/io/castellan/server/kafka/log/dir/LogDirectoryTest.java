@@ -57,7 +57,7 @@ class LogDirectoryTest {
         "0\n1\nwith-dashes-in.it 12 3\n",
         Files.readString(root.resolve("recovery-point-offset-checkpoint")));
     assertEquals(
-        "0\n1\nwith-dashes-in.it 12 1\n",
+        "0\n2\nwith-dashes-in.it 12 1\n#crc32c 0 3850551988\n",
         Files.readString(root.resolve("log-start-offset-checkpoint")));
     assertEquals(
         "0\n1\nwith-dashes-in.it 12 3\n",

@@ -8,11 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLogFixture;
 import io.castellan.server.kafka.log.PartitionLogRecovery;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.storage.BitFlips;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -76,6 +79,69 @@ class CorruptIndexAndCheckpointRecoveryTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        ".index",
+        ".timeindex",
+        ".txnindex",
+        ".snapshot",
+        "leader-epoch-checkpoint",
+        "castellan.mark",
+        "castellan.txnindexes"
+      })
+  void noChangedBitChangesAnAnswer(String suffix) throws Exception {
+    for (boolean clean : new boolean[] {true, false}) {
+      try (PartitionLogFixture test =
+          PartitionLogFixture.create(root.resolve("" + clean), "index.interval.bytes", "100")) {
+        fill(test);
+        List<Object> expected = observe(test);
+        var state =
+            new PartitionLogRecovery.CheckpointState(
+                clean, false, test.log.recoveryPoint(), 0, test.log.highWatermark(), -1);
+        if (clean) {
+          test.log.close();
+        } else {
+          test.log.closeWithoutFlush();
+        }
+        List<String> names = test.files().stream().filter(name -> name.endsWith(suffix)).toList();
+        assertFalse(names.isEmpty());
+        for (String name : names) {
+          BitFlips.forEach(
+              test.directory.resolve(name),
+              Integer.getInteger("castellan.test.bits", 20),
+              bit -> {
+                test.log = test.open(state);
+                assertEquals(expected, observe(test), bit + ", clean=" + clean);
+                test.log.closeWithoutFlush();
+              });
+        }
+      }
+    }
+  }
+
+  @Test
+  void wrongEntryThatAReadFindsIsLoggedAndRebuilt() throws Exception {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "index.interval.bytes", "1");
+        BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
+      for (int i = 0; i < 10; i++) {
+        test.appendValues(PartitionLogFixture.NOW + i, "x");
+      }
+      test.restart();
+      Path index = SegmentFiles.path(test.directory, 0, SegmentFiles.OFFSET_INDEX);
+      byte[] intact = Files.readAllBytes(index);
+      byte[] damaged = intact.clone();
+      damaged[4 * OffsetIndex.ENTRY_BYTES - 1] ^= 1;
+      Files.write(index, damaged);
+      test.restart();
+      test.allowRepair();
+      assertEquals(6, test.read(4, FetchIsolation.LOG_END).size());
+      test.log.repair();
+      lines.assertOne("Index is damaged", index.toString());
+      assertArrayEquals(intact, Files.readAllBytes(index));
+    }
+  }
+
   @Test
   void rebuildsEmptiedOffsetIndex() throws Exception {
     try (PartitionLogFixture test = PartitionLogFixture.create(root)) {
@@ -128,9 +194,18 @@ class CorruptIndexAndCheckpointRecoveryTest {
     for (int i = 0; i < view.logEndOffset(); i++) {
       observed.add(test.read(i, FetchIsolation.LOG_END));
       observed.add(view.leaderEpochForOffset(i));
+      observed.add(view.endOffsetForEpoch(i));
+      observed.add(isReportedAsAborted(view, i));
       observed.add(String.valueOf(view.offsetForTimestamp(PartitionLogFixture.NOW + 2L * i)));
     }
     return observed;
+  }
+
+  private static boolean isReportedAsAborted(LogView view, long offset) {
+    LogSegmentSlice batch =
+        requireNonNull(view.read(offset, 1, FetchIsolation.TXN_COMMITTED, true).slice());
+    batch.release();
+    return view.abortedTxns(offset, batch).stream().anyMatch(txn -> txn.firstOffset() <= offset);
   }
 
   private static void damage(Path file, String damageKind) throws IOException {

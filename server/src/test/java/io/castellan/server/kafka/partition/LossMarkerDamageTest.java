@@ -1,0 +1,49 @@
+package io.castellan.server.kafka.partition;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.storage.BitFlips;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalLong;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Changes single bits of the files that record a loss, which must never be understated. */
+class LossMarkerDamageTest {
+  @TempDir Path root;
+
+  @Test
+  void damagedOffsetMeansThatEverythingIsFetchedAgain() throws Exception {
+    Path file = root.resolve(ReplicaDataLossMarkerFile.NAME);
+    Files.writeString(file, "1234\n");
+    assertEquals(
+        OptionalLong.of(1234), ReplicaDataLossMarkerFile.read(root), "as releases wrote it");
+    ReplicaDataLossMarkerFile.write(root, 1234);
+    assertEquals(OptionalLong.of(1234), ReplicaDataLossMarkerFile.read(root));
+    BitFlips.forEach(
+        file,
+        Integer.MAX_VALUE,
+        bit -> assertEquals(OptionalLong.of(0), ReplicaDataLossMarkerFile.read(root), bit));
+  }
+
+  @Test
+  void lostLogStaysListed() throws Exception {
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      MissingLogRecreationGuard.recordPossiblyLost(directory, List.of(new TopicPartition("t", 1)));
+    }
+    Path file = root.resolve(".castellan_new_disk");
+    assertTrue(MissingLogRecreationGuard.read(file).contains("t-1"));
+    BitFlips.forEach(
+        file,
+        Integer.MAX_VALUE,
+        bit -> {
+          List<String> lines = MissingLogRecreationGuard.read(file);
+          assertTrue(lines.isEmpty() || lines.contains("t-1"), bit);
+        });
+  }
+}
