@@ -112,7 +112,7 @@ class MetricHistoryStoreTest {
         directory.resolve(name),
         30,
         bit -> {
-          try (BrokerLoggingCapture lines = new BrokerLoggingCapture();
+          try (BrokerLoggingCapture lines = new BrokerLoggingCapture("io.castellan.server");
               MetricHistoryStore store = open()) {
             assertEquals(kept, values(store, RATE, START + DAY, 7 * DAY), bit);
             lines.assertOne(name);

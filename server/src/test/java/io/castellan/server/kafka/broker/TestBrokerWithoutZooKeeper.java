@@ -46,6 +46,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.partition.InDoubtTransaction;
 import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
@@ -219,6 +220,10 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
                 partition -> idLane),
             Compression.NONE),
         () -> 0);
+  }
+
+  void setInDoubtListener(Consumer<InDoubtTransaction> listener) {
+    replicaManager.registry().setInDoubtListener(listener);
   }
 
   InetSocketAddress address() {

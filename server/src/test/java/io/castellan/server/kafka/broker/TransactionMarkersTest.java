@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.partition.InDoubtTransaction;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -69,6 +70,20 @@ class TransactionMarkersTest {
       assertTrue(
           describe(client).activeProducers().stream()
               .allMatch(p -> p.currentTxnStartOffset() == -1 && p.coordinatorEpoch() == 5));
+    }
+  }
+
+  @Test
+  void newerEpochWaitsUntilTheOpenTransactionIsNoLongerInDoubt() throws Exception {
+    CompletableFuture<InDoubtTransaction> reported = new CompletableFuture<>();
+    broker.setInDoubtListener(reported::complete);
+    try (RawKafkaClient client = new RawKafkaClient(broker.address())) {
+      assertEquals(0, produce(1, 0, 0, "its marker is lost"));
+      assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS.code(), produce(1, 1, 0, "next"));
+      assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS.code(), writeMarker(client, 1, 1, true, 5));
+      assertEquals(0, produce(2, 0, 0, "another producer"));
+      reported.get(10, TimeUnit.SECONDS).release();
+      assertEquals(0, produce(1, 1, 0, "next"));
     }
   }
 

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
  * Captures the broker's log output at INFO and above, from any thread, as {@code LEVEL message}.
  */
 public final class BrokerLoggingCapture implements AutoCloseable {
-  private final Logger logger = (Logger) LoggerFactory.getLogger("io.castellan.server.kafka");
-  private final @Nullable Level previousLevel = logger.getLevel();
+  private final Logger logger;
+  private final @Nullable Level previousLevel;
   private final List<String> lines = new CopyOnWriteArrayList<>();
   private final AppenderBase<ILoggingEvent> appender =
       new AppenderBase<>() {
@@ -28,6 +28,13 @@ public final class BrokerLoggingCapture implements AutoCloseable {
       };
 
   public BrokerLoggingCapture() {
+    this("io.castellan.server.kafka");
+  }
+
+  /** Captures the output of another package. */
+  public BrokerLoggingCapture(String packageName) {
+    logger = (Logger) LoggerFactory.getLogger(packageName);
+    previousLevel = logger.getLevel();
     appender.start();
     logger.setLevel(Level.INFO);
     logger.addAppender(appender);

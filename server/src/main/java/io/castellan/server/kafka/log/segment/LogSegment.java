@@ -729,7 +729,9 @@ public final class LogSegment {
           return overshot && from > 0 ? findFromStart(from, offset, endPosition) : cursor;
         }
       }
-      return cursor.end() < endPosition && from > 0 ? findFromStart(from, offset, endPosition) : null;
+      return cursor.end() < endPosition && from > 0
+          ? findFromStart(from, offset, endPosition)
+          : null;
     } catch (InvalidRecordException e) {
       if (from > 0) {
         return findFromStart(from, offset, endPosition);
