@@ -82,10 +82,12 @@ public final class Lane implements Executor, AutoCloseable {
   private volatile boolean threadWaitsForHold;
   private volatile boolean closing;
   private volatile boolean failed;
+  private volatile boolean blocking;
   // The following fields are accessed only by the thread that is currently running the lane's
   // tasks.
   private long timerSequence;
-  private @Nullable Executor inlineCallerExecutor;
+  private boolean inline;
+  private @Nullable Runnable handedOver;
   private @Nullable ScheduledTaskHandle wakeUpTimer;
 
   /**
@@ -101,6 +103,15 @@ public final class Lane implements Executor, AutoCloseable {
     this.capacity = capacity;
     this.clock = clock;
     this.onFailure = onFailure;
+  }
+
+  /**
+   * Declares that this lane's tasks may block. {@link #execute} then acts as {@link
+   * #executeOnLaneThread}, so that a thread that runs its own task inline never picks up one of
+   * them.
+   */
+  public void markBlocking() {
+    blocking = true;
   }
 
   /** Starts the lane's thread. */
@@ -154,7 +165,7 @@ public final class Lane implements Executor, AutoCloseable {
    */
   @Override
   public void execute(Runnable task) {
-    enqueue(task);
+    enqueue(blocking ? new LaneThreadTask(task) : task);
     wake();
   }
 
@@ -163,7 +174,8 @@ public final class Lane implements Executor, AutoCloseable {
    * lane's own thread, never on a submitting thread. So do the tasks that are queued behind it.
    */
   public void executeOnLaneThread(Runnable task) {
-    execute(new LaneThreadTask(task));
+    enqueueForLaneThread(task);
+    wake();
   }
 
   /** Like {@link #enqueue}, for a task that must run on the lane's own thread. */
@@ -220,18 +232,6 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
-   * Runs a task on the calling thread if the lane is idle. Tasks that run during this call can use
-   * the given executor to pass work back to the calling thread.
-   *
-   * @param callerExecutor runs a task soon on the calling thread; tasks get it from {@link
-   *     #inlineCallerExecutor}
-   */
-  public void executeInline(Runnable task, Executor callerExecutor) {
-    enqueue(task);
-    runInline(callerExecutor);
-  }
-
-  /**
    * Like {@link #executeInline}, but rejects new work when the queue is full, as {@link
    * #tryExecute} does.
    */
@@ -249,10 +249,6 @@ public final class Lane implements Executor, AutoCloseable {
    * thread, as {@link #executeInline} does.
    */
   public void runInline() {
-    runInline(null);
-  }
-
-  private void runInline(@Nullable Executor callerExecutor) {
     // Make the queued task visible to other threads before checking whether another thread is
     // running the lane. See enqueue() for why this memory fence is needed.
     VarHandle.fullFence();
@@ -266,17 +262,17 @@ public final class Lane implements Executor, AutoCloseable {
       return;
     }
     try {
-      inlineCallerExecutor = callerExecutor;
+      inline = true;
       drainInline();
-      inlineCallerExecutor = null;
+      inline = false;
     } catch (Throwable cause) {
       fail(cause);
       // Keep holding the lock of the failed lane, so that no further task can run on it.
       return;
     }
-    boolean wakeUpChanged = !Objects.equals(timers.peek(), wakeUpTimer);
+    boolean threadHasWork = handedOver != null || !Objects.equals(timers.peek(), wakeUpTimer);
     holder.set(null);
-    if (wakeUpChanged || threadWaitsForHold || closing || !queue.isEmpty()) {
+    if (threadHasWork || threadWaitsForHold || closing || !queue.isEmpty()) {
       wakeThread();
     }
   }
@@ -290,7 +286,7 @@ public final class Lane implements Executor, AutoCloseable {
     int ran = 0;
     int ranInBatch;
     do {
-      ranInBatch = drain(0, MAX_INLINE_BATCH - ran, true);
+      ranInBatch = drain(0, MAX_INLINE_BATCH - ran);
       ran += ranInBatch;
     } while (ranInBatch > 0 && ran < MAX_INLINE_BATCH && !queue.isEmpty() && !threadWaitsForHold);
   }
@@ -304,6 +300,21 @@ public final class Lane implements Executor, AutoCloseable {
   }
 
   /**
+   * Returns whether the current task has borrowed a submitter's thread, and may {@link #handOver}.
+   */
+  public boolean canHandOver() {
+    return inline;
+  }
+
+  /**
+   * Leaves the rest of the current task to the lane's own thread, which runs it before any queued
+   * task. It is for a task that runs inline and finds that it would block.
+   */
+  public void handOver(Runnable rest) {
+    handedOver = rest;
+  }
+
+  /**
    * Sleeps briefly so that more tasks can queue up and be handled in one batch. The lane still
    * counts as running, so submitters do not wake its thread. Does nothing when the task is running
    * on a caller's thread. Call only on the lane.
@@ -312,14 +323,6 @@ public final class Lane implements Executor, AutoCloseable {
     if (!isRunningInline() && !closing) {
       LockSupport.parkNanos(this, nanos);
     }
-  }
-
-  /**
-   * Returns the executor that the current thread passed to {@link #executeInline}, or null if it
-   * passed none. Call only from a task of this lane.
-   */
-  public @Nullable Executor inlineCallerExecutor() {
-    return inlineCallerExecutor;
   }
 
   /**
@@ -443,13 +446,13 @@ public final class Lane implements Executor, AutoCloseable {
    * @return the number of tasks and timers that ran
    */
   public int runOnce() {
-    return drain(runDueTimers(), MAX_BATCH, false);
+    return drain(runDueTimers(), MAX_BATCH);
   }
 
-  private int drain(int ranBefore, int limit, boolean inline) {
+  private int drain(int ranBefore, int limit) {
     int ran = ranBefore;
     Runnable task;
-    while (ran < limit && (task = next(inline)) != null) {
+    while (ran < limit && (task = next()) != null) {
       task.run();
       incrementProgress();
       ran++;
@@ -462,7 +465,15 @@ public final class Lane implements Executor, AutoCloseable {
     return ran;
   }
 
-  private @Nullable Runnable next(boolean inline) {
+  private @Nullable Runnable next() {
+    Runnable resumed = handedOver;
+    if (resumed != null) {
+      if (inline) {
+        return null;
+      }
+      handedOver = null;
+      return resumed;
+    }
     if (inline) {
       Runnable first = queue.relaxedPeek();
       if (first == null || first instanceof LaneThreadTask) {

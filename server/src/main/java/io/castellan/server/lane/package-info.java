@@ -9,8 +9,8 @@
  * <p>Under light load, thread wake-ups are most of the cost of a small request. If a lane is idle
  * and its tasks never block, the submitting thread can therefore run the task itself; see {@link
  * io.castellan.server.lane.Lane#executeInline}. ZooKeeper's ensemble lane works this way. A create
- * request then needs two wake-ups instead of four (none on a fast disk), and a read needs none.
- * Under heavy load the lane is never idle, so tasks queue up and its own thread runs them.
+ * request then needs two wake-ups instead of four, and a read needs none. Under heavy load the lane
+ * is never idle, so tasks queue up and its own thread runs them.
  *
  * <p>An idle lane does not busy-wait. That would save the same wake-ups, but use a core that other
  * threads need.

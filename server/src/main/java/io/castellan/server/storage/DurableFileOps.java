@@ -1,6 +1,8 @@
 package io.castellan.server.storage;
 
 import io.castellan.server.lifecycle.EmbeddedModeFlag;
+import io.netty.channel.EventLoop;
+import io.netty.util.internal.ThreadExecutorMap;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -23,6 +25,8 @@ public final class DurableFileOps {
    * directories need not survive a crash of the host.
    */
   public static void fsync(FileChannel file, boolean metadata) throws IOException {
+    assert !(ThreadExecutorMap.currentExecutor() instanceof EventLoop)
+        : "An fsync on an event loop would block all of its connections";
     if (!EmbeddedModeFlag.isEnabled()) {
       file.force(metadata);
     }

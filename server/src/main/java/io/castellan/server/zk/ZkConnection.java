@@ -335,7 +335,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
         .requestLimiter()
         .onAdmitted(replies, channel.eventLoop(), requests.size(), batchBytes);
     batchBytes = 0;
-    serverContext.lane().executeInline(new RequestBatch(client, requests), channel.eventLoop());
+    serverContext.lane().executeInline(new RequestBatch(client, requests));
   }
 
   /** The requests from one socket read, processed as a single task on the ensemble lane. */

@@ -229,22 +229,23 @@ class LaneTest {
   }
 
   @Test
-  void taskCanLookUpExecutorThatWasPassedToExecuteInline() throws Exception {
-    Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
-    lane.start();
-    awaitIdle(lane);
-    Executor callerExecutor = Runnable::run;
-    List<Optional<Executor>> seenExecutors = new ArrayList<>();
-    lane.executeInline(
-        () -> seenExecutors.add(Optional.ofNullable(lane.inlineCallerExecutor())), callerExecutor);
-    lane.executeInline(() -> seenExecutors.add(Optional.ofNullable(lane.inlineCallerExecutor())));
-    assertEquals(List.of(Optional.of(callerExecutor), Optional.empty()), seenExecutors);
-    CompletableFuture<Optional<Executor>> onLaneThread = new CompletableFuture<>();
-    lane.execute(() -> onLaneThread.complete(Optional.ofNullable(lane.inlineCallerExecutor())));
-    assertEquals(Optional.empty(), onLaneThread.get(10, TimeUnit.SECONDS));
-    lane.close();
-    assertFalse(failure.isDone());
-  }
+  void handedOverTaskRunsOnLaneThreadBeforeLaterTasks() throws Exception {
+Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
+lane.start(); awaitIdle(lane);
+List<String> ran = new ArrayList<>();
+lane.enqueue(() -> lane.handOver(() -> ran.add("first on " + Thread.currentThread().getName())));
+lane.executeInline(() -> ran.add("second on " + Thread.currentThread().getName()));
+lane.close();
+assertEquals(List.of("first on test", "second on test"), ran); }
+
+@Test
+void inlineCallerLeavesTasksOfBlockingLaneToItsThread() throws Exception {
+Lane lane = new Lane("test", 8, Clock.SYSTEM, (l, cause) -> failure.complete(cause));
+lane.markBlocking(); lane.start(); awaitIdle(lane);
+CompletableFuture<String> thread = new CompletableFuture<>();
+lane.executeInline(() -> lane.execute(() -> thread.complete(Thread.currentThread().getName())));
+assertEquals("test", thread.get(60, TimeUnit.SECONDS));
+lane.close(); }
 
   @Test
   void executeInlineAlsoRunsFollowUpTasksOnCallingThread() throws Exception {

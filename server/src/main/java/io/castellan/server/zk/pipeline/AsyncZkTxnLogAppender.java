@@ -15,9 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Passes transactions from the ensemble lane to the txnlog lane, and reports completed fsyncs back.
  *
  * <p>Transactions accumulate while the ensemble lane drains its queue, and are then passed on in
- * one task. One fsync covers everything appended since the previous one. If an fsync takes less
- * time than waking the txnlog thread, the calling thread may append and fsync the transactions
- * itself; see {@link FsyncLatencyTracker}.
+ * one task. One fsync covers everything appended since the previous one. Only the txnlog
+ * thread appends and fsyncs, so a hung disk blocks no event loop.
  */
 final class AsyncZkTxnLogAppender {
   /**
@@ -81,14 +80,6 @@ final class AsyncZkTxnLogAppender {
   }
 
   /**
-   * Returns how many milliseconds event loops were blocked by slow fsyncs since the last call.
-   * Called on the ensemble lane.
-   */
-  long takeBlockedMs() {
-    return TimeUnit.NANOSECONDS.toMillis(appender.blockedTime().take(ensemble.clock().nanoTime()));
-  }
-
-  /**
    * Rolls the transaction log, so that the next transaction is written to a new file. Called on the
    * ensemble lane.
    */
@@ -98,43 +89,8 @@ final class AsyncZkTxnLogAppender {
 
   /** Hands the queued transactions to the txnlog lane. Called on the ensemble lane. */
   void handOff() {
-    handOff(null);
-  }
-
-  /**
-   * Passes the queued transactions to the txnlog lane. If the disk is fast, the calling thread
-   * appends and fsyncs them itself. Called on the ensemble lane.
-   */
-  void handOffOrRunInline() {
-    handOff(appender.fsyncLatency().isFast() ? ensemble.inlineCallerExecutor() : null);
-  }
-
-  private void handOff(@Nullable Executor inlineExecutor) {
-    if (!queuedTxns.isEmpty()) {
-      List<LoggedTxn> batch = queuedTxns;
-      queuedTxns = new ArrayList<>();
-      long handOffNanos = ensemble.clock().nanoTime();
-      Runnable task = () -> onAppend(batch, handOffNanos);
-      if (inlineExecutor == null) {
-        txnlog.execute(task);
-      } else {
-        fsyncInline(task, inlineExecutor);
-      }
-    }
-  }
-
-  /**
-   * Makes the calling event loop append and fsync the transactions itself, after it has finished
-   * reading from its sockets. One fsync then covers all write requests that the loop has just
-   * received, and the txnlog thread need not be woken.
-   */
-  private void fsyncInline(Runnable task, Executor inlineExecutor) {
-    txnlog.enqueue(task);
-    try {
-      inlineExecutor.execute(txnlog::runInline);
-    } catch (RejectedExecutionException shutDown) {
-      txnlog.wake();
-    }
+    if (!queuedTxns.isEmpty()) { List<LoggedTxn> batch = queuedTxns; queuedTxns = new ArrayList<>();
+long handOffNanos = ensemble.clock().nanoTime(); txnlog.execute(() -> onAppend(batch, handOffNanos)); }
   }
 
   private void onAppend(List<LoggedTxn> batch, long handOffNanos) {

@@ -16,8 +16,6 @@ public final class TxnLogAppender {
   private final ZkSnapshotThresholdPolicy snapshotPolicy;
   private final TxnLogFsyncDelayPolicy groupCommitPolicy;
   private final ZkTxnLogMetrics metrics;
-  private final FsyncLatencyTracker fsyncLatency = new FsyncLatencyTracker();
-  private final EventLoopBlockedTimeTracker blockedTime = new EventLoopBlockedTimeTracker();
   private long appendedZxid;
   private int unsyncedCount;
   private boolean snapshotDue;
@@ -42,19 +40,6 @@ public final class TxnLogAppender {
 
   Lane lane() {
     return lane;
-  }
-
-  /** Returns the tracker of recent fsync latencies. The ensemble lane may read it too. */
-  FsyncLatencyTracker fsyncLatency() {
-    return fsyncLatency;
-  }
-
-  /**
-   * Returns the tracker that adds up the time for which event loops were blocked in fsync. The
-   * ensemble lane reads that sum.
-   */
-  EventLoopBlockedTimeTracker blockedTime() {
-    return blockedTime;
   }
 
   /**
@@ -115,16 +100,8 @@ public final class TxnLogAppender {
   /** Fsyncs the log and returns the last zxid in it. */
   long fsync() {
     long beforeNanos = lane.clock().nanoTime();
-    boolean borrowed = lane.isRunningInline();
-    if (borrowed) {
-      blockedTime.begin(beforeNanos);
-    }
     log.fsync();
     long fsyncedNanos = lane.clock().nanoTime();
-    if (borrowed) {
-      blockedTime.end(fsyncedNanos);
-    }
-    fsyncLatency.onFsynced(fsyncedNanos - beforeNanos, fsyncedNanos);
     groupCommitPolicy.onFsynced(fsyncedNanos - beforeNanos, lane.depth(), fsyncedNanos);
     metrics.onFlushed(fsyncedNanos);
     unsyncedCount = 0;

@@ -61,7 +61,7 @@ final class ZabMessageAndTxnFlusher {
   private void flush() {
     QuorumModeZabActionExecutor executor = actionExecutor;
     if (executor == null) {
-      log.handOffOrRunInline();
+      log.handOff();
       return;
     }
     long waitNanos = batchPolicy.waitNanos(lane.clock().nanoTime());

@@ -5,7 +5,6 @@ import io.castellan.server.zk.session.SessionTracker;
 import io.castellan.server.zk.session.SessionTrackerEntry;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -16,19 +15,11 @@ final class ZkSessionExpirer {
   private final ZkWritePipeline pipeline;
   private final Lane lane;
   private final SessionTracker sessions;
-  private final LongSupplier blockedMs;
 
-  /**
-   * Creates the component that expires sessions.
-   *
-   * @param blockedMs returns how long the event loops of client connections have been blocked on
-   *     disk I/O since it was last called
-   */
-  ZkSessionExpirer(ZkWritePipeline pipeline, LongSupplier blockedMs) {
+  ZkSessionExpirer(ZkWritePipeline pipeline) {
     this.pipeline = pipeline;
     this.lane = pipeline.lane();
     this.sessions = pipeline.sessions();
-    this.blockedMs = blockedMs;
   }
 
   /** Starts checking for expired sessions once per tick. */
@@ -46,12 +37,12 @@ final class ZkSessionExpirer {
 
   private void expire(long dueMs) {
     long nowMs = lane.clock().monotonicMs();
-    // The process or host was paused, or an fsync blocked an event loop. Heartbeats from that
-    // period are still unread in the sockets, so extend all sessions instead of expiring them.
-    long pausedMs = Math.max(nowMs - dueMs, blockedMs.getAsLong());
+    // If the process or host was paused, heartbeats from that period are still unread in the
+    // sockets, so extend all sessions instead of expiring them.
+    long pausedMs = nowMs - dueMs;
     if (pausedMs > sessions.tickMs() / 2) {
       log.warn(
-          "Extending all session timeouts by {} ms because a JVM, host or disk pause kept this"
+          "Extending all session timeouts by {} ms because a JVM or host pause kept this"
               + " server from reading heartbeats",
           pausedMs);
       sessions.extendAll(pausedMs);

@@ -104,7 +104,7 @@ public final class ZkWritePipeline {
   public void start() {
     long nowMs = lane.clock().monotonicMs();
     tree.sessions().forEach((id, timeoutMs) -> sessions.add(id, timeoutMs, nowMs));
-    new ZkSessionExpirer(this, logAppender::takeBlockedMs).start();
+    new ZkSessionExpirer(this).start();
   }
 
   public ZkRequestProcessingMetrics metrics() {

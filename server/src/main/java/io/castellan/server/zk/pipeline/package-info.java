@@ -8,12 +8,9 @@
  * tasks itself. An event loop then prepares the transactions for the requests that it has read, and
  * the txnlog thread applies the transactions that it has fsynced.
  *
- * <p>On a very fast disk, an fsync takes less time than passing work to another thread. The event
- * loop of a standalone server then also runs the txnlog lane's tasks, including the fsync, after it
- * has finished reading. This saves CPU time and latency. {@link
- * io.castellan.server.zk.pipeline.FsyncLatencyTracker} prevents it on a slow disk. An ensemble
- * member never fsyncs on an event loop: one unexpectedly slow fsync would leave heartbeats unread,
- * and the leader would expire healthy sessions.
+ * <p>An event loop never appends or fsyncs, although that would save a thread switch on a fast
+ * disk. One hung fsync would freeze every connection on the loop, and leave their heartbeats
+ * unread.
  *
  * <p>A leader batches concurrent proposals to reduce the cost per write on all servers; see {@link
  * io.castellan.server.zk.pipeline.ProposalBatchPolicy}. Delaying every fsync would reduce the cost

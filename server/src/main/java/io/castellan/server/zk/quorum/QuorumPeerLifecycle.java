@@ -150,7 +150,18 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
         result.vote().peerEpoch(),
         result.round());
     metrics.onElected(nowMs() - lookingSinceMs);
-    QuorumPeerLogPosition diskState = storage.diskState(config.serverId());
+    long startGeneration = roleGeneration;
+    storage.readDiskState(
+        config.serverId(),
+        diskState -> {
+          if (startGeneration == roleGeneration && !electionDriver.isLooking()) {
+            startRole(result, diskState);
+          }
+        });
+  }
+
+  private void startRole(ZabElectionResult result, QuorumPeerLogPosition diskState) {
+    long leader = result.vote().leader();
     if (result.state() == PeerState.LEADING) {
       becomeLeader(diskState);
     } else {

@@ -11,6 +11,7 @@ import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.ZabStateMachineAction;
 import io.castellan.server.zk.zab.Zxid;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,17 +67,26 @@ public final class ZabDiskActionExecutor {
   }
 
   /**
-   * Returns this server's acceptedEpoch, currentEpoch and range of stored zxids, which a new
-   * leader, follower or observer role starts from.
+   * Finds this server's acceptedEpoch, currentEpoch and range of stored zxids, which a new leader,
+   * follower or observer role starts from.
+   *
+   * @param next receives them on the ensemble lane
    */
-  QuorumPeerLogPosition diskState(long serverId) {
-    return new QuorumPeerLogPosition(
-        serverId,
-        acceptedEpoch,
-        currentEpoch,
-        pipeline.tree().lastZxid(),
-        store.oldestZxid(),
-        needsFullSync);
+  void readDiskState(long serverId, Consumer<QuorumPeerLogPosition> next) {
+    pipeline.onLogLane(
+        () -> {
+          long oldestZxid = store.oldestZxid();
+          return () ->
+              next.accept(
+                  new QuorumPeerLogPosition(
+                      serverId,
+                      acceptedEpoch,
+                      currentEpoch,
+                      pipeline.tree().lastZxid(),
+                      oldestZxid,
+                      needsFullSync));
+        },
+        ZabDiskActionExecutor::noOp);
   }
 
   /**

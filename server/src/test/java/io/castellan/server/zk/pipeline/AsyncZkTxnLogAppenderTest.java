@@ -3,6 +3,17 @@ package io.castellan.server.zk.pipeline;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.CountDownLatch;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.local.LocalIoHandler;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+import java.nio.file.Path;
+import io.castellan.server.storage.DurableFileOps;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import io.castellan.server.config.ZooFlush;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
@@ -23,7 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests which thread fsyncs the transaction log when the disk has zero latency. */
+/** Tests that an event loop never waits for the transaction log. */
 class AsyncZkTxnLogAppenderTest {
   private static final int WRITES = 500;
   private static final long TIMEOUT_SECONDS = 60;
@@ -46,17 +57,18 @@ class AsyncZkTxnLogAppenderTest {
           zxid -> {},
           () -> {});
 
-  private final ZabMessageAndTxnFlusher flusher = new ZabMessageAndTxnFlusher(ensemble, appender);
-  private long zxid;
+  private final Semaphore disk = new Semaphore(WRITES);
+private final EventLoopGroup loop = new MultiThreadIoEventLoopGroup(1, LocalIoHandler.newFactory());
+private long zxid;
 
-  private void start() {
+  @BeforeEach void start() { ensemble.onDrained(appender::handOff);
     txnlog.start();
     ensemble.start();
   }
 
   @AfterEach
   void tearDown() {
-    ensemble.close();
+    disk.release(); loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).syncUninterruptibly(); ensemble.close();
     txnlog.close();
     assertNull(failure.get());
   }
@@ -68,39 +80,23 @@ class AsyncZkTxnLogAppenderTest {
   private @Nullable Thread write() throws InterruptedException {
     ErrorTxn txn = ErrorTxn.of(KeeperError.NO_NODE);
     TxnHeader header = new TxnHeader(1, 1, ++zxid, 0, OpCode.ERROR.code());
-    Deque<Runnable> deferredTasks = new ArrayDeque<>();
-    ensemble.executeInline(
-        () -> appender.append(new LoggedTxn(header, txn, null)), deferredTasks::add);
-    deferredTasks.forEach(Runnable::run);
+    loop.execute(() -> ensemble.executeInline(() -> appender.append(new LoggedTxn(header, txn, null))));
     return fsyncThreads.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Test
-  void standaloneServerFsyncsOnCallingThread() throws Exception {
-    start();
-    long untilNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
-    Thread fsyncThread = write();
-    while (fsyncThread != Thread.currentThread() && System.nanoTime() - untilNanos < 0) {
-      fsyncThread = write();
-    }
-    assertEquals(Thread.currentThread(), fsyncThread);
-  }
+void eventLoopServesReadsWhileFsyncHangsOnFormerlyFastDisk() throws Exception {
+for (int i = 0; i <= WRITES; i++) { Thread fsyncThread = write(); assertEquals("txnlog", fsyncThread == null ? "nobody" : fsyncThread.getName()); }
+CountDownLatch read = new CountDownLatch(1);
+loop.execute(() -> ensemble.executeInline(read::countDown));
+assertTrue(read.await(TIMEOUT_SECONDS, TimeUnit.SECONDS)); }
 
-  /**
-   * A quorum member must not fsync on an event loop. An fsync can unexpectedly take seconds, during
-   * which the event loop would read no heartbeats.
-   */
-  @Test
-  void quorumMemberAlwaysFsyncsOnTxnLogThread() throws Exception {
-    flusher.join(new NoOpActionExecutor());
-    start();
-    for (int i = 0; i < WRITES; i++) {
-      Thread fsyncThread = write();
-      assertEquals("txnlog", fsyncThread == null ? "nobody" : fsyncThread.getName());
-    }
-  }
+@Test
+void fsyncOnEventLoopFailsAnAssertion(@TempDir Path directory) {
+assertInstanceOf(AssertionError.class, loop.submit(() -> DurableFileOps.fsyncDirectory(directory)).awaitUninterruptibly().cause()); }
 
-  private final class InstantTxnLog implements ZkTxnLogWriter {
+/** Fsyncs at once for {@link #WRITES} times, and then hangs. */
+private final class InstantTxnLog implements ZkTxnLogWriter {
     @Override
     public int append(LoggedTxn txn) {
       return 1;
@@ -108,7 +104,7 @@ class AsyncZkTxnLogAppenderTest {
 
     @Override
     public void fsync() {
-      fsyncThreads.add(Thread.currentThread());
+      fsyncThreads.add(Thread.currentThread()); disk.acquireUninterruptibly();
     }
 
     @Override
@@ -118,23 +114,4 @@ class AsyncZkTxnLogAppenderTest {
     public void close() {}
   }
 
-  /**
-   * A no-op action executor. Registering it makes the log appender behave as in a quorum member
-   * rather than in a standalone server.
-   */
-  private static final class NoOpActionExecutor implements QuorumModeZabActionExecutor {
-    @Override
-    public boolean begin(ZabStateMachineAction step, Runnable next) {
-      return true;
-    }
-
-    @Override
-    public void onDigestMismatch(long zxid) {}
-
-    @Override
-    public void flush(boolean all) {}
-
-    @Override
-    public void schedule(long nanos, Runnable task) {}
-  }
 }
