@@ -332,6 +332,31 @@ public final class PartitionLog {
     }
   }
 
+  /** Returns whether appending these batches may fsync, or open or create files, as a roll does. */
+  public boolean appendMayBlock(ByteBuf batches, long nowMs) {
+    LogSegment active = segments.active();
+    if (truncationPending
+        || !active.isOpen()
+        || config.flushMessages() != Long.MAX_VALUE
+        || config.flushMs() != Long.MAX_VALUE) {
+      return true;
+    }
+    int bytes = batches.readableBytes();
+    long timestamp = config.logAppendTime() ? nowMs : -1;
+    try {
+      for (records.wrap(batches, batches.readerIndex(), bytes); records.next(); ) {
+        if (records.magic() < RecordBatch.MAGIC) {
+          return true;
+        }
+        timestamp = Math.max(timestamp, records.batch().maxTimestamp());
+      }
+    } catch (InvalidRecordException e) {
+      return true;
+    }
+    return active.shouldRoll(
+        config, rollAge.maxAgeMs(), bytes, timestamp, offsets.logEndOffset + bytes, nowMs);
+  }
+
   private LogAppendResult validateAndStage(
       ByteBuf buffer,
       int leaderEpoch,

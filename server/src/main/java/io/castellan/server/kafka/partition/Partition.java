@@ -483,6 +483,10 @@ public final class Partition {
    */
   void onAppend(PartitionAppendRequest append) {
     lane().assertOwner();
+    if (lane().canHandOver() && appendMayBlock(append.records())) {
+      lane().handOver(() -> onAppend(append));
+      return;
+    }
     PartitionRole current = role;
     PartitionRole.Rejection rejection =
         current.checkAppend(append, brokerId, partitionLog.config().minInsyncReplicas());
@@ -532,6 +536,12 @@ public final class Partition {
     if (staged.add(append, result)) {
       commitAppends();
     }
+  }
+
+  /** Returns whether an event loop must leave this append to the lane's own thread. */
+  boolean appendMayBlock(ByteBuf records) {
+    return records.isReadable()
+        && partitionLog.appendMayBlock(records, lane().clock().wallClockMs());
   }
 
   private static boolean isVerificationRequired(PartitionAppendRequest append) {

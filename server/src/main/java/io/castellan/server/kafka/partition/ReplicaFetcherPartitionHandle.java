@@ -68,7 +68,7 @@ public final class ReplicaFetcherPartitionHandle {
 
   /** Starts replicating the partition from its leader, or resumes after a backoff. */
   public void resume(Consumer<NextReplicaFetcherStep> callback) {
-    run(FollowerPartitionReplicator::nextAction, callback);
+    run(task(FollowerPartitionReplicator::nextAction, callback));
   }
 
   /**
@@ -82,7 +82,20 @@ public final class ReplicaFetcherPartitionHandle {
       long highWatermark,
       long leaderLogStartOffset,
       Consumer<NextReplicaFetcherStep> callback) {
-    run(follower -> follower.onFetched(records, highWatermark, leaderLogStartOffset), callback);
+    Runnable append =
+        task(
+            follower -> follower.onFetched(records, highWatermark, leaderLogStartOffset), callback);
+    run(
+        () -> {
+          // A new log start offset deletes segments and fsyncs the leader epochs.
+          if (partition.lane().canHandOver()
+              && (leaderLogStartOffset > partition.view().logStartOffset()
+                  || partition.appendMayBlock(records))) {
+            partition.lane().handOver(append);
+          } else {
+            append.run();
+          }
+        });
   }
 
   /** Handles a Fetch response that has a diverging epoch instead of records. */
@@ -106,13 +119,10 @@ public final class ReplicaFetcherPartitionHandle {
 
   /** Handles OFFSET_MOVED_TO_TIERED_STORAGE. */
   public void onMovedToTieredStorage(Consumer<NextReplicaFetcherStep> callback) {
-    run(FollowerPartitionReplicator::onMovedToTieredStorage, callback);
+    partition.executor().execute(task(FollowerPartitionReplicator::onMovedToTieredStorage, callback));
   }
 
-  private void run(
-      Function<FollowerPartitionReplicator, NextReplicaFetcherStep> work,
-      Consumer<NextReplicaFetcherStep> callback) {
-    Runnable task = task(work, callback);
+  private void run(Runnable task) {
     if (partition.canAppendWithoutBlocking()) {
       partition.lane().executeInline(task);
     } else {

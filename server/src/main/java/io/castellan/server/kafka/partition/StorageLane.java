@@ -78,6 +78,7 @@ final class StorageLane {
         new RateLimitedPartitionLogger(
             task -> lane.schedule(RateLimitedPartitionLogger.WINDOW_MS, task));
     this.checkpoints = checkpoints;
+    lane.markBlocking();
     lane.onDrained(this::commitAppends);
   }
 

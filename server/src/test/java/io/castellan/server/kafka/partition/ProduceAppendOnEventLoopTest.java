@@ -35,7 +35,8 @@ class ProduceAppendOnEventLoopTest {
     "LZ4, 1, compression.lz4.level, 17",
     "ZSTD, 1, compression.zstd.level, 19",
     "NONE, 1, compression.type, gzip",
-    "NONE, 1, flush.messages, 1000"
+    "NONE, 1, flush.messages, 1000",
+"NONE, 700000, segment.bytes, 1048576"
   })
   void appendsThatMayBeSlowDoNotRunOnEventLoop(
       Compression codec, int valueBytes, String setting, String value) {
