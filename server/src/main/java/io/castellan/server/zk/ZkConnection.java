@@ -83,6 +83,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   private List<ZkClientRequest> batch = new ArrayList<>(4);
   private long batchStartNanos;
   private long batchBytes;
+  private long batchHeapBytes;
 
   ZkConnection(
       Channel channel, InboundBackpressureHandler gate, ZkConnectionSharedState serverContext) {
@@ -250,10 +251,12 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
       onSasl(xid, Sasl.Request.read(reader));
       return;
     }
-    if (!serverContext.requestLimiter().tryAdmit(bytes)) {
+    ZkOutstandingRequestLimiter limiter = serverContext.requestLimiter();
+    if ((bytes >= ZkOutstandingRequestLimiter.LARGE_BYTES && limiter.isFull())
+        || !limiter.tryAdmit(bytes)) {
       log.warn(
           "Closing connection because in-flight large requests would exceed"
-              + " zookeeper.largeRequestMaxBytes bytes={} client={}",
+              + " zookeeper.largeRequestMaxBytes or the free heap bytes={} client={}",
           bytes,
           remoteAddress);
       serverContext.metrics().onLargeRequestRejected();
@@ -290,7 +293,16 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
       reject(xid, op, ZkRejectedRequestHandler.UNDECODABLE, reply, bytes);
       return;
     }
-    batch.add(new ZkClientRequest(xid, op, handler, body, reply, bytes, batchStartNanos));
+    add(new ZkClientRequest(xid, op, handler, body, reply, bytes, batchStartNanos));
+    if (batchHeapBytes >= ZkOutstandingRequestLimiter.LARGE_BYTES
+        && limiter.exceedsLimit(batchHeapBytes)) {
+      submitBatch(); // Pauses the connection before the rest of this read is decoded.
+    }
+  }
+
+  private void add(ZkClientRequest request) {
+    batch.add(request);
+    batchHeapBytes += request.heapBytes();
   }
 
   private void reject(
@@ -299,8 +311,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
       ZkRejectedRequestHandler rejection,
       SingleUseRequestResponder reply,
       int bytes) {
-    batch.add(
-        new ZkClientRequest(xid, op, rejection, NoBody.INSTANCE, reply, bytes, batchStartNanos));
+    add(new ZkClientRequest(xid, op, rejection, NoBody.INSTANCE, reply, bytes, batchStartNanos));
   }
 
   /**
@@ -333,8 +344,9 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     serverContext.metrics().onReceived(batchBytes + (long) FRAME_LENGTH_BYTES * requests.size());
     serverContext
         .requestLimiter()
-        .onAdmitted(replies, channel.eventLoop(), requests.size(), batchBytes);
+        .onAdmitted(replies, channel.eventLoop(), requests.size(), batchHeapBytes);
     batchBytes = 0;
+    batchHeapBytes = 0;
     serverContext.lane().executeInline(new RequestBatch(client, requests));
   }
 

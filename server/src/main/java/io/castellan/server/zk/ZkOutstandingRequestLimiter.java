@@ -1,5 +1,6 @@
 package io.castellan.server.zk;
 
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.net.ResponseQueue;
 import io.castellan.server.zk.request.ZkOutstandingRequestCounter;
 import io.netty.channel.EventLoop;
@@ -13,12 +14,23 @@ import org.jctools.queues.MpscUnboundedArrayQueue;
  */
 final class ZkOutstandingRequestLimiter {
   /** Limit on the memory held by outstanding requests. A single request may exceed it. */
-  private static final long MAX_BYTES = 64L * 1024 * 1024;
+  private static final long MAX_BYTES = Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 16);
+
+  /**
+   * Every connection may have one request beyond {@link #MAX_BYTES}, so many connections can hold
+   * much more. Beyond this limit and half of the unused state budget, large requests are not
+   * admitted.
+   */
+  private static final long HARD_MAX_BYTES = Runtime.getRuntime().maxMemory() / 8;
+
+  /** The size from which a request, or the requests of one socket read, count as large. */
+  static final int LARGE_BYTES = 64 << 10;
 
   private static final int QUEUE_CHUNK_SIZE = 64;
 
   private final ZkOutstandingRequestCounter outstanding;
   private final int maxCount;
+  private final StateBudget budget;
   private final MpscUnboundedArrayQueue<PausedConnection> paused =
       new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
 
@@ -29,7 +41,9 @@ final class ZkOutstandingRequestLimiter {
    *
    * @param maxCount the value of {@code zookeeper.globalOutstandingLimit}
    */
-  ZkOutstandingRequestLimiter(ZkOutstandingRequestCounter outstanding, int maxCount) {
+  ZkOutstandingRequestLimiter(
+      ZkOutstandingRequestCounter outstanding, int maxCount, StateBudget budget) {
+    this.budget = budget;
     this.outstanding = outstanding;
     this.maxCount = maxCount;
   }
@@ -65,6 +79,17 @@ final class ZkOutstandingRequestLimiter {
         next.loop.execute(() -> next.queue.setThrottled(false));
       }
     }
+  }
+
+  /** Returns whether these further bytes would exceed the limit on memory. */
+  boolean exceedsLimit(long moreBytes) {
+    return outstanding.bytes() + moreBytes > MAX_BYTES;
+  }
+
+  /** Returns whether the heap has no room for another large request. */
+  boolean isFull() {
+    long unusedBytes = Math.max(0, budget.limit() - budget.used());
+    return outstanding.bytes() > HARD_MAX_BYTES + unusedBytes / 2;
   }
 
   private boolean isOverLimit() {

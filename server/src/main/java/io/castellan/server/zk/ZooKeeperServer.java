@@ -7,6 +7,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooNodeKinds;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
@@ -22,6 +23,7 @@ import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.admin.ZkMonitoringDataSources;
 import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.heap.StateMeter;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.metrics.jmx.QuorumPeerJmxConfig;
 import io.castellan.server.zk.metrics.jmx.ZkMBeanRegistrar;
@@ -49,6 +51,7 @@ import io.castellan.server.zk.store.QuorumPeerStorage;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ImmutableDataTree;
+import io.castellan.server.zk.tree.WatchManager;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.ZkSessionValidator;
 import io.castellan.server.zk.txn.ZkTxnPreparer;
@@ -93,9 +96,13 @@ public final class ZooKeeperServer implements AutoCloseable {
   private static final int LANE_CAPACITY = 1 << 20;
   private static final int KIB = 1024;
 
+  /** The cache of recent transactions may take the state budget divided by this. */
+  private static final int COMMITTED_LOG_DIVISOR = 8;
+
   private final ZooCfg config;
   private final NettyTransport transport;
   private final @Nullable MultiplexedZooKeeperPort sharedPort;
+  private final StateBudget budget;
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
   private final ZooKeeperMetrics metrics = new ZooKeeperMetrics();
@@ -115,6 +122,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private @Nullable AdminServerAndMonitoringLauncher adminServices;
   private @Nullable ZkAuditLogger audit;
   private @Nullable ZkWritePipeline writePipeline;
+  private @Nullable StateMeter meter;
 
   /**
    * The state recovered from the data directories at startup.
@@ -152,9 +160,11 @@ public final class ZooKeeperServer implements AutoCloseable {
       ZooCfg config,
       NettyTransport transport,
       @Nullable MultiplexedZooKeeperPort sharedPort,
+      StateBudget budget,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure) {
     this.sharedPort = sharedPort;
+    this.budget = budget;
     this.config = config;
     this.transport = transport;
     this.clock = clock;
@@ -191,7 +201,19 @@ public final class ZooKeeperServer implements AutoCloseable {
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure)
       throws IOException {
-    ZooKeeperServer server = new ZooKeeperServer(config, transport, sharedPort, clock, onFailure);
+    return start(config, transport, sharedPort, StateBudget.PROCESS, clock, onFailure);
+  }
+
+  static ZooKeeperServer start(
+      ZooCfg config,
+      NettyTransport transport,
+      @Nullable MultiplexedZooKeeperPort sharedPort,
+      StateBudget budget,
+      Clock clock,
+      BiConsumer<Lane, Throwable> onFailure)
+      throws IOException {
+    ZooKeeperServer server =
+        new ZooKeeperServer(config, transport, sharedPort, budget, clock, onFailure);
     try {
       server.startComponents();
       server.auditServerStart(true);
@@ -225,7 +247,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZooEnsemble ensembleConfig = config.ensemble();
     QuorumPeer peer = null;
     if (ensembleConfig == null) {
-      pipeline.snapshots().take(pipeline.ensemble().snapshotImage());
+      pipeline.ensemble().takeSnapshotIfIdle();
     } else {
       peer = createQuorumPeer(ensembleConfig, storage, lanes, pipeline);
     }
@@ -266,7 +288,9 @@ public final class ZooKeeperServer implements AutoCloseable {
             ZkDataDirectories.open(config.disk(), clock, metrics), this::hasRunningLane);
     ZooEnsemble ensembleConfig = config.ensemble();
     CommittedProposalCache committedLog =
-        new CommittedProposalCache(ensembleConfig == null ? 0 : ensembleConfig.commitLogCount());
+        new CommittedProposalCache(
+            ensembleConfig == null ? 0 : ensembleConfig.commitLogCount(),
+            budget.limit() / COMMITTED_LOG_DIVISOR);
     if (ensembleConfig == null) {
       directories.recover(tree);
       tree.deleteOrphanedEphemerals();
@@ -313,8 +337,11 @@ public final class ZooKeeperServer implements AutoCloseable {
             config.writes().reconfigEnabled(),
             config.writes().enforceQuota(),
             requestLimits);
+    WatchManager watches = new WatchManager();
+    StateMeter stateMeter = new StateMeter(budget, storage.tree(), sessions, watches);
+    meter = stateMeter;
     Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory =
-        check -> new ZkTxnPreparer(acls, check, preparerConfig);
+        check -> new ZkTxnPreparer(acls, check, preparerConfig).limitedBy(stateMeter);
     ZkStandaloneRole role =
         new ZkStandaloneRole(
             preparerFactory.apply(session -> ZkWritePipeline.check(sessions, session)),
@@ -328,7 +355,15 @@ public final class ZooKeeperServer implements AutoCloseable {
     TxnLogAppender appender = createAppender(storage.directories(), lanes.txnLog());
     ZkWritePipeline ensemble =
         new ZkWritePipeline(
-            lanes.ensemble(), storage.tree(), sessions, role, appender, snapshots, metrics);
+            lanes.ensemble(),
+            storage.tree(),
+            sessions,
+            watches,
+            stateMeter,
+            role,
+            appender,
+            snapshots,
+            metrics);
     ZkServerConnectionRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
     ensemble.setClients(clients);
     return new Pipeline(ensemble, clients, snapshots, acls, preparerFactory);
@@ -546,7 +581,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZkWritePipeline ensemble = admin.ensemble();
     ZooLimits limits = config.limits();
     ZkOutstandingRequestLimiter requestLimiter =
-        new ZkOutstandingRequestLimiter(clients.outstanding(), limits.maxOutstanding());
+        new ZkOutstandingRequestLimiter(clients.outstanding(), limits.maxOutstanding(), budget);
     ConcurrentMap<EventLoop, EventLoopTaskBurstThrottle> watchEventExecutors =
         new ConcurrentHashMap<>();
     ensemble
@@ -700,6 +735,9 @@ public final class ZooKeeperServer implements AutoCloseable {
   private void closeComponents() {
     endpoints.close();
     resources.close();
+    if (meter != null) {
+      meter.close();
+    }
   }
 
   private boolean hasRunningLane() {

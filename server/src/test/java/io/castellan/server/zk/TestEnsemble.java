@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
@@ -143,6 +144,10 @@ public final class TestEnsemble implements AutoCloseable {
   }
 
   void start(long id) throws IOException {
+    start(id, StateBudget.PROCESS);
+  }
+
+  void start(long id, StateBudget budget) throws IOException {
     Map<String, String> config = new HashMap<>(zooCfg);
     if (deadAddresses) {
       config.replaceAll(
@@ -177,6 +182,8 @@ public final class TestEnsemble implements AutoCloseable {
         ZooKeeperServer.start(
             ZooCfg.of(config, properties),
             transport,
+            null,
+            budget,
             Clock.SYSTEM,
             (lane, cause) -> {
               cause.printStackTrace();

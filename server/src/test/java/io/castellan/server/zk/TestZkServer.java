@@ -1,6 +1,7 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
@@ -26,7 +27,8 @@ final class TestZkServer implements AutoCloseable {
   private final NettyTransport transport = NettyTransport.open("test-io", 2);
   private final ZooKeeperServer server;
 
-  private TestZkServer(Path directory, Map<String, String> settings) throws IOException {
+  private TestZkServer(Path directory, Map<String, String> settings, StateBudget budget)
+      throws IOException {
     Map<String, String> config =
         new HashMap<>(
             Map.of(
@@ -58,6 +60,8 @@ final class TestZkServer implements AutoCloseable {
           ZooKeeperServer.start(
               ZooCfg.of(config, properties),
               transport,
+              null,
+              budget,
               Clock.SYSTEM,
               (lane, cause) -> failure.set(cause));
     } catch (IOException | RuntimeException e) {
@@ -67,11 +71,15 @@ final class TestZkServer implements AutoCloseable {
   }
 
   static TestZkServer start(Path directory) throws IOException {
-    return new TestZkServer(directory, Map.of());
+    return start(directory, Map.of());
+  }
+
+  static TestZkServer start(Path directory, StateBudget budget) throws IOException {
+    return new TestZkServer(directory, Map.of(), budget);
   }
 
   static TestZkServer start(Path directory, Map<String, String> settings) throws IOException {
-    return new TestZkServer(directory, settings);
+    return new TestZkServer(directory, settings, StateBudget.PROCESS);
   }
 
   int port() {

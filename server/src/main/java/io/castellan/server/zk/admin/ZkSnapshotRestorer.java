@@ -3,6 +3,7 @@ package io.castellan.server.zk.admin;
 import io.castellan.server.http.HttpBodyConsumer;
 import io.castellan.server.http.HttpRequestAndResponder;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.zk.heap.HeapTooSmallException;
 import io.castellan.server.zk.pipeline.ZkSnapshotPersister;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
@@ -235,6 +236,10 @@ public final class ZkSnapshotRestorer {
     ZnodeTree loaded = newTree.get();
     try {
       directories.load(file, loaded);
+    } catch (HeapTooSmallException e) {
+      log.warn("Restore failed: {}", e.getMessage());
+      onComplete.accept(RestoreResult.failed(String.valueOf(e.getMessage())));
+      return;
     } catch (JuteException | StorageException e) {
       log.warn("Restore failed because the uploaded snapshot is invalid: {}", e.getMessage());
       onComplete.accept(

@@ -23,7 +23,7 @@ public final class ZkPerNamespaceTrafficMetrics {
    * The maximum length of a top-level znode name that gets its own metrics. It is limited because
    * each name is retained forever and repeated in every scrape.
    */
-  private static final int MAX_NAME_LENGTH = 255;
+  static final int MAX_NAME_LENGTH = 255;
 
   private static final int SLOTS = 4 * MAX_NAMESPACES;
   private static final int HASH_FACTOR = 31;

@@ -185,7 +185,10 @@ public final class ZkRequestProcessingMetrics {
   /** Counts a write that exceeded a hard quota. */
   public void onQuotaExceeded(String path) {
     int slash = path.indexOf('/', 1);
-    quotaErrors.increment(path.substring(1, slash < 0 ? path.length() : slash));
+    String namespace = path.substring(1, slash < 0 ? path.length() : slash);
+    if (namespace.length() <= ZkPerNamespaceTrafficMetrics.MAX_NAME_LENGTH) {
+      quotaErrors.increment(namespace);
+    }
   }
 
   /** Records the number of watches that an event triggered. */

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.pipeline;
 
 import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.heap.StateMeter;
 import io.castellan.server.zk.metrics.ZkRequestProcessingMetrics;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
@@ -40,7 +41,8 @@ public final class ZkWritePipeline {
   private final ZnodeTree tree;
   private final SessionTracker sessions;
   private ZabRole role;
-  private final WatchManager watches = new WatchManager();
+  private final WatchManager watches;
+  private final StateMeter meter;
   private final AsyncZkTxnLogAppender logAppender;
   private final ZabMessageAndTxnFlusher flusher;
   private final ZkSnapshotScheduler snapshots;
@@ -71,6 +73,8 @@ public final class ZkWritePipeline {
       Lane lane,
       ZnodeTree tree,
       SessionTracker sessions,
+      WatchManager watches,
+      StateMeter meter,
       ZabRole role,
       TxnLogAppender appender,
       ZkSnapshotScheduler snapshots,
@@ -78,6 +82,8 @@ public final class ZkWritePipeline {
     this.lane = lane;
     this.tree = tree;
     this.sessions = sessions;
+    this.watches = watches;
+    this.meter = meter;
     this.role = role;
     this.snapshots = snapshots;
     this.logAppender =
@@ -86,6 +92,7 @@ public final class ZkWritePipeline {
     this.throttleMetrics = metrics.throttles();
     watches.setTriggerListener(this.metrics::onWatchesTriggered);
     this.flusher = new ZabMessageAndTxnFlusher(lane, logAppender);
+    lane.onDrained(meter::update);
   }
 
   /**
@@ -126,6 +133,10 @@ public final class ZkWritePipeline {
 
   public WatchManager watches() {
     return watches;
+  }
+
+  public StateMeter meter() {
+    return meter;
   }
 
   public SessionTracker sessions() {
@@ -484,7 +495,11 @@ public final class ZkWritePipeline {
       // the data tree.
       return;
     }
+    boolean idle = !snapshots.isBusy();
     snapshots.take(snapshotImage());
+    if (idle) {
+      tree.holdWhile(snapshots::isBusy);
+    }
   }
 
   /** Returns OK if the session may write, and SESSION_EXPIRED if it is unknown or closing. */

@@ -27,7 +27,7 @@ final class LearnerSnapshotStreamer implements ChunkedInput<ByteBuf> {
   private final Map<List<Acl>, Long> aclIds = new LinkedHashMap<>();
   private final Iterator<Map.Entry<String, Znode>> nodes;
   private boolean started;
-  private boolean ended;
+  private volatile boolean ended;
   private long sentBytes;
 
   LearnerSnapshotStreamer(ZkSnapshotContents image) {

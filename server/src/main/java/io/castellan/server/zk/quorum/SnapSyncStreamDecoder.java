@@ -1,5 +1,6 @@
 package io.castellan.server.zk.quorum;
 
+import io.castellan.server.zk.heap.BoundedTreeLoader;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -8,7 +9,6 @@ import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.netty.buffer.ByteBuf;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -29,6 +29,7 @@ final class SnapSyncStreamDecoder {
   private final long zxid;
   private final int maxLengthBytes;
   private final ZnodeTree tree;
+  private final BoundedTreeLoader loader;
   private final Map<Long, List<Acl>> acls = new HashMap<>();
   private Part part = Part.SESSION_COUNT;
   private int remaining;
@@ -47,7 +48,8 @@ final class SnapSyncStreamDecoder {
     this.zxid = zxid;
     this.maxLengthBytes = maxLengthBytes;
     this.tree = new ZnodeTree(treeOptions);
-    tree.beginLoad(zxid);
+    this.loader = new BoundedTreeLoader(tree);
+    loader.beginLoad(zxid);
     acls.put(OPEN_ACL, Acl.OPEN);
   }
 
@@ -65,7 +67,8 @@ final class SnapSyncStreamDecoder {
     if (part != Part.DONE) {
       return null;
     }
-    tree.endLoad();
+    loader.endLoad();
+    loader.check("the leader's snapshot");
     return new ZkSnapshotContents(zxid, Map.copyOf(tree.sessions()), tree.image());
   }
 
@@ -103,7 +106,7 @@ final class SnapSyncStreamDecoder {
     }
     remaining--;
     long id = reader.readLong("session id");
-    tree.loadSession(id, reader.readInt("session timeout"));
+    loader.loadSession(id, reader.readInt("session timeout"));
     return true;
   }
 
@@ -128,7 +131,7 @@ final class SnapSyncStreamDecoder {
     }
     remaining--;
     long id = reader.readLong("acl id");
-    acls.put(id, Collections.unmodifiableList(Acl.readList(reader)));
+    acls.put(id, loader.loadAcl(Acl.readList(reader)));
     return true;
   }
 
@@ -154,7 +157,7 @@ final class SnapSyncStreamDecoder {
       throw JuteException.of("acl id of " + path, aclId, "an ID from the snapshot's ACL table");
     }
     try {
-      tree.loadNode(path, data, acl, StatPersisted.read(reader));
+      loader.loadNode(path, data, acl, StatPersisted.read(reader));
     } catch (IllegalArgumentException e) {
       throw new JuteException("node " + path + ": " + e.getMessage());
     }

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.quorum;
 
 import io.castellan.server.lane.Lane;
+import io.castellan.server.zk.heap.HeapTooSmallException;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.store.DiffSyncTxnLogReader;
 import io.castellan.server.zk.tree.DataTreeOptions;
@@ -28,6 +29,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -65,6 +67,12 @@ final class ZabConnection extends ByteToMessageDecoder {
    */
   static final long MAX_QUEUED_BYTES = PlatformDependent.maxDirectMemory() / 8;
 
+  /**
+   * A learner stops reading after this many bytes until it has logged them, so that proposals do
+   * not fill the heap while its disk is slower than the quorum's.
+   */
+  private static final long MAX_UNLOGGED_BYTES = Runtime.getRuntime().maxMemory() / 64;
+
   /** Marks the end of a learner's sync data in the outgoing queue. */
   private static final Object END_OF_SYNC = new Object();
 
@@ -79,6 +87,7 @@ final class ZabConnection extends ByteToMessageDecoder {
   private @Nullable SnapSyncStreamDecoder snapshotDecoder;
   private boolean syncDataWritten;
   private long queuedBytes;
+  private long unloggedBytes;
 
   /**
    * Whether the learner has finished syncing and may therefore send large packets, such as
@@ -154,6 +163,12 @@ final class ZabConnection extends ByteToMessageDecoder {
 
     /** Called when the Zab connection has closed. */
     void onClosed(ZabConnection connection);
+
+    /** Runs the task, on any thread, once the transactions received so far are on disk. */
+    void afterLogged(Runnable task);
+
+    /** Stops the server, which cannot hold the leader's data. */
+    void onHeapTooSmall(HeapTooSmallException cause);
   }
 
   /**
@@ -228,6 +243,7 @@ final class ZabConnection extends ByteToMessageDecoder {
       progressed = true;
       return;
     }
+    unloggedBytes += isToLeader() ? bytes : 0;
     QuorumPacket packet = QuorumPacket.read(new JuteReader(in.readSlice(bytes), maxBytes));
     if (isToLeader() && packet.packetType() == PacketType.SNAP) {
       snapshotDecoder = new SnapSyncStreamDecoder(packet.zxid(), treeOptions, maxBytes);
@@ -257,8 +273,16 @@ final class ZabConnection extends ByteToMessageDecoder {
 
   @Override
   public void channelReadComplete(ChannelHandlerContext context) throws Exception {
-    super.channelReadComplete(context);
+    if (unloggedBytes < MAX_UNLOGGED_BYTES) {
+      super.channelReadComplete(context);
+      deliverBatch();
+      return;
+    }
+    // The superclass is skipped, because it would ask for another read.
+    unloggedBytes = 0;
+    channel.config().setAutoRead(false);
     deliverBatch();
+    listener.afterLogged(() -> channel.config().setAutoRead(true));
   }
 
   private void deliverBatch() {
@@ -280,6 +304,9 @@ final class ZabConnection extends ByteToMessageDecoder {
   public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
     if (cause instanceof DecoderException && cause.getCause() instanceof JuteException malformed) {
       reject(String.valueOf(malformed.getMessage()));
+    } else if (cause.getCause() instanceof HeapTooSmallException tooSmall) {
+      rejected = true;
+      listener.onHeapTooSmall(tooSmall);
     } else if (cause instanceof IOException) {
       log.debug("Lost a quorum connection peer={} reason={}", peer(), cause.toString());
     } else {
@@ -387,9 +414,13 @@ final class ZabConnection extends ByteToMessageDecoder {
   /**
    * Queues a snapshot for streaming to the learner. Packets that are queued afterwards are sent
    * after the snapshot. Called on the ensemble lane.
+   *
+   * @return whether the snapshot is still being sent
    */
-  void send(ZkSnapshotContents image) {
-    add(new LearnerSnapshotStreamer(image));
+  BooleanSupplier send(ZkSnapshotContents image) {
+    LearnerSnapshotStreamer streamer = new LearnerSnapshotStreamer(image);
+    add(streamer);
+    return () -> channel.isActive() && !streamer.isEndOfInput();
   }
 
   /**

@@ -2,6 +2,7 @@ package io.castellan.server.zk.quorum;
 
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.zk.heap.HeapTooSmallException;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.DuplicateServerIdDetector;
@@ -35,6 +36,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   private final NettyTransport transport;
   private final QuorumConfigManager quorumConfig;
   private final QuorumPeer peer;
+  private final ZkWritePipeline pipeline;
   private final QuorumPortTransport port;
   private final LearnerToLeaderConnector connector;
   private final Map<Long, ZabConnection> learners = new LinkedHashMap<>();
@@ -82,6 +84,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
     this.transport = transport;
     this.quorumConfig = quorumConfig;
     this.peer = peer;
+    this.pipeline = pipeline;
     this.port =
         new QuorumPortTransport(
             transport,
@@ -215,7 +218,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
       connectionsToFlush.add(connection);
       connection.send(packet);
       if (message instanceof ZabMessage.Snap snap) {
-        connection.send(snap.image());
+        pipeline.tree().holdWhile(connection.send(snap.image()));
       } else if (message instanceof ZabMessage.NewLeader) {
         connection.onNewLeaderSent();
       }
@@ -292,6 +295,20 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   @Override
   public void onMessages(ZabConnection connection, List<ZabMessage> messages) {
     lane.executeInline(() -> dispatch(connection, messages));
+  }
+
+  @Override
+  public void afterLogged(Runnable task) {
+    lane.execute(
+        () -> pipeline.afterPendingActions(() -> pipeline.onLogLane(() -> task, () -> {})));
+  }
+
+  @Override
+  public void onHeapTooSmall(HeapTooSmallException cause) {
+    lane.execute(
+        () -> {
+          throw cause;
+        });
   }
 
   private void dispatch(ZabConnection connection, List<ZabMessage> messages) {

@@ -71,6 +71,9 @@ final class ConnectRequestHandler {
           + ", but this server's last zxid is 0x"
           + Long.toHexString(zxid);
     }
+    if (request.sessionId() == 0 && !ensemble.meter().admitsSession()) {
+      return "the heap has no room for more sessions";
+    }
     return null;
   }
 

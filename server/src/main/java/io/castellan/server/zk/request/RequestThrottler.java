@@ -2,7 +2,6 @@ package io.castellan.server.zk.request;
 
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.zk.metrics.ZkThrottleMetrics;
-import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.OpCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -117,15 +116,6 @@ final class RequestThrottler {
     if (overdue) {
       metrics.onThrottledOp();
     }
-    return overdue
-        ? new ZkClientRequest(
-            request.xid(),
-            request.op(),
-            ZkRejectedRequestHandler.THROTTLED,
-            NoBody.INSTANCE,
-            request.reply(),
-            request.bytes(),
-            request.arrivedNanos())
-        : request;
+    return overdue ? request.rejected(ZkRejectedRequestHandler.THROTTLED) : request;
   }
 }

@@ -47,9 +47,10 @@ public final class ZkOutstandingRequestCounter {
   }
 
   /** Counts a completed request. Called on the ensemble lane. */
-  void onCompleted(int bytes) {
+  void onCompleted(ZkClientRequest request) {
+    int bytes = request.bytes();
     completed++;
-    completedBytes += bytes;
+    completedBytes += request.heapBytes();
     if (largeRequestLimit.concerns(bytes)) {
       largeBytes.addAndGet(-bytes);
     }
@@ -71,7 +72,7 @@ public final class ZkOutstandingRequestCounter {
     return Math.max(0, admitted.sum() - publishedCompleted);
   }
 
-  /** Returns the total size of the outstanding requests. */
+  /** Returns the estimated heap of the outstanding requests. */
   public long bytes() {
     return Math.max(0, admittedBytes.sum() - publishedCompletedBytes);
   }

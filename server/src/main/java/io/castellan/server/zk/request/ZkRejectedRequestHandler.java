@@ -13,6 +13,8 @@ public enum ZkRejectedRequestHandler implements ZkReadRequestHandler<NoBody> {
   UNDECODABLE(KeeperError.MARSHALLING_ERROR, false),
   /** The request waited too long in the request throttle. */
   THROTTLED(KeeperError.THROTTLED_OP, false),
+  /** The heap has no room for the write. */
+  HEAP_FULL(KeeperError.SYSTEM_ERROR, false),
   /** The opcode is unknown or not available to clients. */
   UNKNOWN_OPCODE(KeeperError.UNIMPLEMENTED, true);
 

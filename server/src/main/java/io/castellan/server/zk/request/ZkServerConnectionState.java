@@ -8,6 +8,7 @@ import io.castellan.server.zk.auth.ZkAuthScheme;
 import io.castellan.server.zk.pipeline.ZkWriteCallback;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.SessionTrackerEntry;
+import io.castellan.server.zk.tree.HeapSizes;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.ServerSideZnodeWatcher;
 import io.castellan.server.zk.tree.WatchEvent;
@@ -71,6 +72,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   private boolean sentFourLetterWord;
   private boolean secure;
   private long connectedMs;
+  private long identityBytes;
 
   private sealed interface PendingEntry {
     /** A createSession transaction that is in flight. */
@@ -201,7 +203,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
       clients.requestThrottle().onUnthrottledRequest();
       dispatch(request);
     } else if (!identities.hasRequiredScheme()) {
-      clients.outstanding().onCompleted(request.bytes());
+      clients.outstanding().onCompleted(request);
       log.warn(
           "Closing connection because the client has not authenticated with a required scheme"
               + " requiredSchemes={} session=0x{} client={}",
@@ -217,7 +219,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
 
   /** Discards a request without executing it or responding. */
   void discard(ZkClientRequest request) {
-    clients.outstanding().onCompleted(request.bytes());
+    clients.outstanding().onCompleted(request);
     request.reply().skip();
   }
 
@@ -274,6 +276,8 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
       pending.add(new PendingEntry.QueuedRead(request, false));
     } else if (clients.forwardingPolicy().handlesLocally(request, currentSession)) {
       processInOrder(request, currentSession);
+    } else if (clients.forwardingPolicy().lacksRoomFor(request)) {
+      processInOrder(request.rejected(ZkRejectedRequestHandler.HEAP_FULL), currentSession);
     } else if (request.handler() instanceof ZkWriteRequestHandler) {
       write(request, currentSession);
     } else if (request.op() == OpCode.SYNC && !ensemble.isStandalone()) {
@@ -546,7 +550,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   }
 
   private void finish(ZkClientRequest request) {
-    clients.outstanding().onCompleted(request.bytes());
+    clients.outstanding().onCompleted(request);
     clients.requestThrottle().onFinished(clients.nowNanos());
   }
 
@@ -580,6 +584,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     if (!disconnected) {
       disconnected = true;
       watches().removeAll(this);
+      ensemble.meter().addIdentityBytes(-identityBytes);
       clients.remove(this);
       List<PendingEntry.QueuedRead> reads = new ArrayList<>();
       for (PendingEntry entry : pending) {
@@ -629,6 +634,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
   public boolean authenticate(String scheme, byte @Nullable [] credentials) {
     switch (identities.authenticate(scheme, credentials)) {
       case AUTHENTICATED -> {
+        countIdentities();
         return true;
       }
       case FAILED ->
@@ -666,6 +672,19 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     return false;
   }
 
+  /** Closes the connection if the heap has no room, because clients treat AuthFailed as fatal. */
+  private void countIdentities() {
+    // The estimate of a session covers its first few identities.
+    long growth =
+        Math.max(0, HeapSizes.identities(identities.all()) - HeapSizes.SESSION) - identityBytes;
+    if (growth > 0 && !disconnected) {
+      identityBytes += growth;
+      if (!ensemble.meter().addIdentityBytes(growth)) {
+        abort();
+      }
+    }
+  }
+
   public ZkRequestLimits limits() {
     return clients.config().limits();
   }
@@ -681,6 +700,17 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
 
   public WatchManager watches() {
     return ensemble.watches();
+  }
+
+  /**
+   * Returns whether the heap has room for a watch. One that is already set needs none.
+   *
+   * @param restored whether the client had the watch before it reconnected
+   */
+  public boolean admitsWatch(boolean childWatch, String path, boolean restored) {
+    return !disconnected
+        && (watched.contains(childWatch, path)
+            || ensemble.meter().admitsWatch(watched, path, restored));
   }
 
   public List<Id> identities() {
@@ -699,7 +729,7 @@ public final class ZkServerConnectionState implements ServerSideZnodeWatcher {
     return clients.aclCache().allows(node.acl(), permission, identities.all());
   }
 
-  boolean isDisconnected() {
+  public boolean isDisconnected() {
     return disconnected;
   }
 

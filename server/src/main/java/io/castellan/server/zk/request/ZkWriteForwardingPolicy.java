@@ -1,13 +1,21 @@
 package io.castellan.server.zk.request;
 
 import io.castellan.server.config.LocalSessions;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
+import io.castellan.server.zk.heap.Priority;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.SessionTrackerEntry;
+import io.castellan.server.zk.tree.HeapSizes;
+import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.Create;
+import io.castellan.zk.protocol.message.CreateTtl;
 import io.castellan.zk.protocol.message.Multi;
+import io.castellan.zk.protocol.message.SetData;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides which writes this server responds to itself instead of forwarding them to the leader. It
@@ -43,6 +51,44 @@ final class ZkWriteForwardingPolicy {
     }
     return ZkResponseBody.error(
         ensemble.isReadOnly() ? KeeperError.NOT_READ_ONLY : KeeperError.EPHEMERAL_ON_LOCAL_SESSION);
+  }
+
+  /**
+   * Returns whether a learner must refuse its own client's write for lack of heap. A Castellan
+   * leader with the same heap refuses earlier, but an Apache leader never does.
+   */
+  boolean lacksRoomFor(ZkClientRequest request) {
+    StateBudget budget = ensemble.meter().budget();
+    return budget.used() > budget.limit()
+        && request.handler() instanceof ZkWriteRequestHandler
+        && !ensemble.role().expiresSessions()
+        && lacksRoomFor(request.body(), budget);
+  }
+
+  private boolean lacksRoomFor(Object body, StateBudget budget) {
+    if (body instanceof Multi.Request multi) {
+      return multi.parts().stream().anyMatch(part -> lacksRoomFor(part.op(), budget));
+    } else if (body instanceof Create.Request create) {
+      return lacksRoomToCreate(create.path(), create.data(), isEphemeral(create), budget);
+    } else if (body instanceof CreateTtl.Request create) {
+      return lacksRoomToCreate(create.path(), create.data(), false, budget);
+    } else if (body instanceof SetData.Request set) {
+      Znode node = ensemble.tree().image().find(set.path());
+      return node != null
+          && Priority.ofSetData(set.path(), set.data(), node.dataBytes()) == Priority.NEW
+          && !budget.admitsNew(StateKind.ZNODES, HeapSizes.data(set.data()));
+    }
+    return false;
+  }
+
+  private boolean lacksRoomToCreate(
+      String path, byte @Nullable [] data, boolean ephemeral, StateBudget budget) {
+    // Clients that make sure that a path exists rely on NodeExists.
+    return ensemble.tree().image().find(path) == null
+        && Priority.ofCreate(path, data) == Priority.NEW
+        && !budget.admitsNew(
+            ephemeral ? StateKind.EPHEMERAL_ZNODES : StateKind.ZNODES,
+            HeapSizes.znode(path, data, !ephemeral));
   }
 
   /** Returns whether the request creates an ephemeral znode, which requires a global session. */

@@ -1,11 +1,13 @@
 package io.castellan.server.zk.store;
 
+import io.castellan.server.zk.heap.BoundedTreeLoader;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.TxnDigest;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,7 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
   private static final int MAX_LOGGED_MISMATCHES = 10;
 
   private final ZnodeTree tree;
+  private final BoundedTreeLoader loader;
   private final Consumer<LoggedTxn> onReplayed;
   private @Nullable TxnDigest snapshotDigest;
   private long snapshotDigestZxid;
@@ -42,24 +45,25 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
    */
   DigestVerifyingDataTreeLoader(ZnodeTree tree, Consumer<LoggedTxn> onReplayed) {
     this.tree = tree;
+    this.loader = new BoundedTreeLoader(tree);
     this.onReplayed = onReplayed;
   }
 
   @Override
   public void beginLoad(long zxid) {
-    tree.beginLoad(zxid);
+    loader.beginLoad(zxid);
     snapshotDigest = null;
   }
 
   @Override
   public void loadSession(long sessionId, int timeoutMs) {
-    tree.loadSession(sessionId, timeoutMs);
+    loader.loadSession(sessionId, timeoutMs);
   }
 
   @Override
   public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
     try {
-      tree.loadNode(path, data, acl, stat);
+      loader.loadNode(path, data, acl, stat);
     } catch (IllegalArgumentException e) {
       // The snapshot is corrupt. For example, a flipped bit in the path can make the znode's parent
       // unknown.
@@ -90,14 +94,27 @@ final class DigestVerifyingDataTreeLoader implements SnapshotAndTxnVisitor {
 
   @Override
   public void endLoad() {
-    tree.endLoad();
-    compareWithSnapshot();
+    if (loader.endLoad()) {
+      compareWithSnapshot();
+    }
+  }
+
+  @Override
+  public List<Acl> loadAcl(List<Acl> acl) {
+    return loader.loadAcl(acl);
+  }
+
+  @Override
+  public void finish(Path source) {
+    loader.check(source.toString());
   }
 
   @Override
   public void replay(LoggedTxn txn) {
     long before = tree.digestMismatchCount();
-    tree.apply(txn);
+    if (!loader.replay(txn)) {
+      return;
+    }
     onReplayed.accept(txn);
     if (tree.digestMismatchCount() > before) {
       logMismatch("transaction log", txn.zxid());

@@ -4,6 +4,7 @@ import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.TxnDigest;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -24,6 +25,11 @@ public interface SnapshotAndTxnVisitor {
 
   /** Loads one session from the snapshot. */
   void loadSession(long sessionId, int timeoutMs);
+
+  /** Returns the list to pass to {@link #loadNode} for an entry of the ACL table. */
+  default List<Acl> loadAcl(List<Acl> acl) {
+    return acl;
+  }
 
   /**
    * Loads one node from the snapshot. Parents come before their children.
@@ -55,4 +61,7 @@ public interface SnapshotAndTxnVisitor {
 
   /** Applies the next transaction from the log. */
   void replay(LoggedTxn txn);
+
+  /** Called after the last snapshot or transaction from the given file or directory. */
+  default void finish(Path source) {}
 }

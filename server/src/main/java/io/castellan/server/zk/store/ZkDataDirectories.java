@@ -260,6 +260,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     } finally {
       DurableFileOps.delete(renamed);
     }
+    loader.finish(renamed);
     if (!loader.lastZxidKnown()) {
       throw new JuteException(
           "The snapshot does not end with its last processed zxid, which ZooKeeper 3.9 and later"

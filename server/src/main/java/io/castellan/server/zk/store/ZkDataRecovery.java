@@ -73,6 +73,7 @@ public final class ZkDataRecovery {
     TxnLogReplayer replayer =
         new TxnLogReplayer(visitor, config.maxLengthBytes(), snapshotZxid, nanoTime);
     replayer.replay(logs);
+    visitor.finish(layout.snapshotDirectory());
     warnIfBehindSnapshot(replayer.lastZxid());
     long endNanos = nanoTime.getAsLong();
     log.info(

@@ -126,7 +126,7 @@ public final class ZkSnapshotReader {
     }
     for (int remaining = in.readCount("acl count"); remaining > 0; remaining--) {
       long id = in.readLong("acl id");
-      acls.put(id, readAcl());
+      acls.put(id, visitor.loadAcl(readAcl()));
     }
     readNodes();
     checkSeal();

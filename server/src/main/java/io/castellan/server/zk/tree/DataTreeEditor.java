@@ -104,7 +104,7 @@ public final class DataTreeEditor {
         1,
         path,
         node);
-    changes.add(new ZnodeChange(ZnodeChange.Kind.CREATED, path, node, newParent));
+    changes.add(new ZnodeChange(ZnodeChange.Kind.CREATED, path, node, newParent.acl()));
     recountedNodes += ZnodeQuotaTracker.recountCost(image, path);
     image = ZnodeQuotaTracker.afterCreate(image, path, node);
     return true;
@@ -142,7 +142,7 @@ public final class DataTreeEditor {
         -1,
         path,
         node);
-    changes.add(new ZnodeChange(ZnodeChange.Kind.DELETED, path, node, newParent));
+    changes.add(new ZnodeChange(ZnodeChange.Kind.DELETED, path, node, newParent.acl()));
     image = ZnodeQuotaTracker.afterDelete(image, path, node);
     return true;
   }
@@ -166,7 +166,7 @@ public final class DataTreeEditor {
     builder.mtimeMs = timeMs;
     Znode after = finish(builder, path);
     replaceExisting(ancestors, before, after, path);
-    changes.add(new ZnodeChange(ZnodeChange.Kind.DATA_SET, path, after, after));
+    changes.add(new ZnodeChange(ZnodeChange.Kind.DATA_SET, path, after, List.of()));
     image =
         ZnodeQuotaTracker.afterSetData(image, path, (long) after.dataBytes() - before.dataBytes());
     return true;
@@ -189,7 +189,7 @@ public final class DataTreeEditor {
     builder.aversion = aversion;
     Znode after = finish(builder, path);
     replaceExisting(ancestors, before, after, path);
-    changes.add(new ZnodeChange(ZnodeChange.Kind.ACL_SET, path, after, after));
+    changes.add(new ZnodeChange(ZnodeChange.Kind.ACL_SET, path, after, List.of()));
     return true;
   }
 
@@ -287,24 +287,31 @@ public final class DataTreeEditor {
   }
 
   private void replaceExisting(Znode[] ancestors, Znode before, Znode after, String path) {
+    long growth = HeapSizes.of(after) - HeapSizes.of(before);
     image =
         new ImmutableDataTree(
             copyPathToRoot(ancestors, after),
             image.digest() + digestOf(after, path) - digestOf(before, path),
             image.options(),
             image.count(),
-            image.pathAndDataBytes() + after.dataBytes() - before.dataBytes());
+            image.pathAndDataBytes() + after.dataBytes() - before.dataBytes(),
+            image.heapBytes() + growth,
+            image.ephemeralBytes() + (after.isEphemeral() ? growth : 0));
   }
 
   private void replace(
       Znode[] ancestors, Znode newLast, long digestDelta, int countDelta, String path, Znode node) {
+    long growth = countDelta * (HeapSizes.of(node) + HeapSizes.indexEntry(path, node));
+    long parentGrowth = HeapSizes.of(newLast) - HeapSizes.of(ancestors[ancestors.length - 1]);
     image =
         new ImmutableDataTree(
             copyPathToRoot(ancestors, newLast),
             image.digest() + digestDelta,
             image.options(),
             image.count() + countDelta,
-            image.pathAndDataBytes() + (long) countDelta * (path.length() + node.dataBytes()));
+            image.pathAndDataBytes() + (long) countDelta * (path.length() + node.dataBytes()),
+            image.heapBytes() + growth + parentGrowth,
+            image.ephemeralBytes() + (node.isEphemeral() ? growth : 0));
   }
 
   /**

@@ -50,14 +50,24 @@ public final class ImmutableDataTree {
   private final DataTreeOptions options;
   private final int count;
   private final long pathAndDataBytes;
+  private final long heapBytes;
+  private final long ephemeralBytes;
 
   ImmutableDataTree(
-      Znode root, long digest, DataTreeOptions options, int count, long pathAndDataBytes) {
+      Znode root,
+      long digest,
+      DataTreeOptions options,
+      int count,
+      long pathAndDataBytes,
+      long heapBytes,
+      long ephemeralBytes) {
     this.root = root;
     this.digest = digest;
     this.options = options;
     this.count = count;
     this.pathAndDataBytes = pathAndDataBytes;
+    this.heapBytes = heapBytes;
+    this.ephemeralBytes = ephemeralBytes;
   }
 
   /** Returns the tree of a new server, which has only the root and the system znodes. */
@@ -72,7 +82,13 @@ public final class ImmutableDataTree {
     builder.acl = Acl.OPEN;
     Znode root = builder.build(ROOT, options);
     return new ImmutableDataTree(
-        root, Integer.toUnsignedLong(root.digest(ROOT, options)), options, 1, 0);
+        root,
+        Integer.toUnsignedLong(root.digest(ROOT, options)),
+        options,
+        1,
+        0,
+        HeapSizes.of(root),
+        0);
   }
 
   /**
@@ -108,6 +124,16 @@ public final class ImmutableDataTree {
   /** Returns the total length of all paths in characters plus all data in bytes. */
   public long pathAndDataBytes() {
     return pathAndDataBytes;
+  }
+
+  /** Returns the estimated heap of all znodes, without their ACLs. */
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Returns the part of {@link #heapBytes} that ephemeral znodes take. */
+  public long ephemeralBytes() {
+    return ephemeralBytes;
   }
 
   /** Returns the znode at the path, or null if it does not exist or the path is invalid. */
@@ -166,16 +192,20 @@ public final class ImmutableDataTree {
 
   /** Returns an iterator over the same paths and znodes as {@link #forEach}, in the same order. */
   public Iterator<Map.Entry<String, Znode>> walk() {
-    return new PreorderIterator(root);
+    return new PreorderIterator("", root);
   }
 
   private static final class PreorderIterator implements Iterator<Map.Entry<String, Znode>> {
     private final Deque<ChildCursor> levels = new ArrayDeque<>();
     private Map.@Nullable Entry<String, Znode> next;
 
-    PreorderIterator(Znode root) {
-      next = Map.entry("", root);
-      levels.push(ChildCursor.over("", root));
+    // The levels share one path. A copy for each would take space quadratic in the depth.
+    private final StringBuilder path;
+
+    PreorderIterator(String rootPath, Znode root) {
+      path = new StringBuilder(rootPath);
+      next = Map.entry(rootPath, root);
+      levels.push(ChildCursor.over(rootPath.length(), root));
     }
 
     @Override
@@ -198,11 +228,12 @@ public final class ImmutableDataTree {
         ChildCursor level = levels.element();
         Znode node = level.next();
         if (node != null) {
-          String path = level.path + '/' + node.name();
+          path.setLength(level.pathLength);
+          path.append('/').append(node.name());
           if (node.children().count() > 0) {
-            levels.push(ChildCursor.over(path, node));
+            levels.push(ChildCursor.over(path.length(), node));
           }
-          return Map.entry(path, node);
+          return Map.entry(path.toString(), node);
         }
         levels.pop();
       }
@@ -227,22 +258,8 @@ public final class ImmutableDataTree {
   /** Visits a znode and all of its descendants with their paths. */
   static void forEachFrom(
       String subtreePath, Znode subtreeRoot, BiConsumer<String, Znode> visitor) {
-    visitor.accept(subtreePath, subtreeRoot);
-    Deque<ChildCursor> levels = new ArrayDeque<>();
-    levels.push(ChildCursor.over(subtreePath, subtreeRoot));
-    while (!levels.isEmpty()) {
-      ChildCursor level = levels.element();
-      Znode node = level.next();
-      if (node == null) {
-        levels.pop();
-        continue;
-      }
-      String path = level.path + '/' + node.name();
-      visitor.accept(path, node);
-      if (node.children().count() > 0) {
-        levels.push(ChildCursor.over(path, node));
-      }
-    }
+    new PreorderIterator(subtreePath, subtreeRoot)
+        .forEachRemaining(entry -> visitor.accept(entry.getKey(), entry.getValue()));
   }
 
   /** Returns the number of descendants of a znode. */
@@ -261,19 +278,19 @@ public final class ImmutableDataTree {
 
   /** A cursor that iterates over the children of one znode during a tree traversal. */
   private static final class ChildCursor {
-    final String path;
+    final int pathLength;
     private final List<Znode> nodes;
     private int next;
 
-    private ChildCursor(String path, List<Znode> nodes) {
-      this.path = path;
+    private ChildCursor(int pathLength, List<Znode> nodes) {
+      this.pathLength = pathLength;
       this.nodes = nodes;
     }
 
-    static ChildCursor over(String path, Znode node) {
+    static ChildCursor over(int pathLength, Znode node) {
       List<Znode> nodes = new ArrayList<>(node.children().count());
       node.children().forEach(nodes::add);
-      return new ChildCursor(path, nodes);
+      return new ChildCursor(pathLength, nodes);
     }
 
     @Nullable Znode next() {

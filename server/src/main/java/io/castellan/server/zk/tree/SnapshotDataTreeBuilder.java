@@ -24,20 +24,25 @@ final class SnapshotDataTreeBuilder {
   private long digest;
   private int count = 1;
   private long pathAndDataBytes;
+  private long heapBytes;
+  private long ephemeralBytes;
+
+  /** The latest znode's path. Open znodes have its prefixes, and keep only their lengths. */
+  private String lastPath = "";
 
   /** A znode whose children are still being read from the snapshot. The root's path is empty. */
   private static final class OpenZnode {
-    private final String path;
+    private final int pathLength;
     private final Znode.Builder builder;
     private @Nullable List<Znode> children;
 
     OpenZnode(String path, Znode.Builder builder) {
-      this.path = path;
+      this.pathLength = path.length();
       this.builder = builder;
     }
 
-    boolean isParentOf(String other, int nameStart) {
-      return path.length() == nameStart - 1 && other.startsWith(path);
+    boolean isParentOf(String other, int nameStart, String lastPath) {
+      return pathLength == nameStart - 1 && other.regionMatches(0, lastPath, 0, pathLength);
     }
 
     void add(Znode child) {
@@ -88,6 +93,7 @@ final class SnapshotDataTreeBuilder {
     builder.acl = acl;
     builder.stat(stat);
     open.add(new OpenZnode(path, builder));
+    lastPath = path;
     count++;
     pathAndDataBytes += path.length() + (data == null ? 0 : data.length);
   }
@@ -117,7 +123,9 @@ final class SnapshotDataTreeBuilder {
               digest,
               options,
               count,
-              pathAndDataBytes);
+              pathAndDataBytes,
+              heapBytes,
+              ephemeralBytes);
     }
     return built;
   }
@@ -145,7 +153,7 @@ final class SnapshotDataTreeBuilder {
    */
   private boolean closeUntilParent(String path, int nameStart) {
     int parent = open.size() - 1;
-    while (!open.get(parent).isParentOf(path, nameStart)) {
+    while (!open.get(parent).isParentOf(path, nameStart, lastPath)) {
       if (--parent < 0) {
         return false;
       }
@@ -158,7 +166,7 @@ final class SnapshotDataTreeBuilder {
 
   private void closeLast() {
     OpenZnode last = open.remove(open.size() - 1);
-    open.get(open.size() - 1).add(finishNode(last, last.path));
+    open.get(open.size() - 1).add(finishNode(last, lastPath.substring(0, last.pathLength)));
   }
 
   private Znode finishNode(OpenZnode finished, String path) {
@@ -166,6 +174,9 @@ final class SnapshotDataTreeBuilder {
       finished.builder.children = ZnodeChildren.of(finished.children);
     }
     Znode node = finished.builder.build(path, options);
+    long bytes = HeapSizes.of(node) + HeapSizes.indexEntry(path, node);
+    heapBytes += bytes;
+    ephemeralBytes += node.isEphemeral() ? bytes : 0;
     digest +=
         Integer.toUnsignedLong(
             node instanceof ZnodeWithAllStatFields full

@@ -30,6 +30,7 @@ public final class WatchManager {
   private final Map<Integer, Integer> recursiveByLength = new HashMap<>();
 
   private int watcherCount;
+  private long heapBytes;
   private TriggerListener triggerListener = (type, count) -> {};
 
   /** Receives the number of watchers that each event triggered, for metrics. */
@@ -137,6 +138,11 @@ public final class WatchManager {
     return dataWatchCount + childWatchCount;
   }
 
+  /** Returns the estimated heap of all watches. */
+  public long heapBytes() {
+    return heapBytes;
+  }
+
   /** Returns the number of watchers that have at least one watch. */
   public int watcherCount() {
     return watcherCount;
@@ -173,7 +179,7 @@ public final class WatchManager {
     if (!triggered.isEmpty()) {
       WatchEvent event = new WatchEvent(EventType.NODE_CHILDREN_CHANGED, parentPath, zxid);
       count(event.type(), triggered);
-      triggered.forEach(watcher -> watcher.onEvent(event, change.parent().acl()));
+      triggered.forEach(watcher -> watcher.onEvent(event, change.parentAcl()));
     }
   }
 
@@ -245,11 +251,11 @@ public final class WatchManager {
     if (before == 0) {
       table(childTable)
           .merge(path, watcher, (entryValue, added) -> addWatcher(entryValue, watcher));
-      count(childTable, 1);
+      count(childTable, path, watched, 1);
     } else if (after == 0) {
       table(childTable)
           .computeIfPresent(path, (watchedPath, entryValue) -> removeWatcher(entryValue, watcher));
-      count(childTable, -1);
+      count(childTable, path, watched, -1);
     }
     watcherCount += (watched.isEmpty() ? 0 : 1) - (watchedBefore ? 1 : 0);
   }
@@ -258,7 +264,10 @@ public final class WatchManager {
     return (modes & WatchMode.RECURSIVE.bit()) == 0 ? 0 : 1;
   }
 
-  private void count(boolean childTable, int delta) {
+  private void count(boolean childTable, String path, WatchedPaths watched, int delta) {
+    long bytes = delta * HeapSizes.watch(path);
+    heapBytes += bytes;
+    watched.heapBytes += bytes;
     if (childTable) {
       childWatchCount += delta;
     } else {

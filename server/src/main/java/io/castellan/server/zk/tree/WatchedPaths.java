@@ -11,6 +11,17 @@ import java.util.Set;
 public final class WatchedPaths {
   private final Map<String, Integer> data = new HashMap<>(2);
   private final Map<String, Integer> child = new HashMap<>(2);
+  long heapBytes;
+
+  /** Returns the estimated heap of these watches. */
+  public long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Returns whether the path has a child watch, or else a data watch, of any mode. */
+  public boolean contains(boolean childTable, String path) {
+    return of(childTable).containsKey(path);
+  }
 
   /** Returns the paths that have a data watch. */
   public Set<String> dataPaths() {

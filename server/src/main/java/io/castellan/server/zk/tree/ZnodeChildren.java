@@ -1,5 +1,6 @@
 package io.castellan.server.zk.tree;
 
+import java.util.AbstractList;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -16,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ZnodeChildren {
   /** The empty set of children. */
-  public static final ZnodeChildren NONE = new ZnodeChildren(0, 0, new Branch(0, new Object[0]));
+  public static final ZnodeChildren NONE = new ZnodeChildren(0, 0, 1, new Branch(0, new Object[0]));
 
   static final int BITS = 5;
   private static final int MASK = (1 << BITS) - 1;
@@ -30,9 +31,11 @@ public final class ZnodeChildren {
 
   private final int count;
   private final int descendantCount;
+  private final int branchCount;
   private final Branch root;
 
-  private ZnodeChildren(int count, int descendantCount, Branch root) {
+  private ZnodeChildren(int count, int descendantCount, int branchCount, Branch root) {
+    this.branchCount = branchCount;
     this.count = count;
     this.descendantCount = descendantCount;
     this.root = root;
@@ -47,7 +50,7 @@ public final class ZnodeChildren {
   static ZnodeChildren of(int count, Branch root) {
     int[] descendantCount = {0};
     root.forEach(child -> descendantCount[0] += subtreeSize(child));
-    return new ZnodeChildren(count, descendantCount[0], root);
+    return new ZnodeChildren(count, descendantCount[0], root.branchCount(), root);
   }
 
   private static int subtreeSize(@Nullable Znode node) {
@@ -57,6 +60,11 @@ public final class ZnodeChildren {
   /** Returns the number of descendants at all depths. */
   int descendantCount() {
     return descendantCount;
+  }
+
+  /** Returns the size of the trie without its znodes. Names with similar hashes need more. */
+  long heapBytes() {
+    return count == 0 ? 0 : 32 + 48L * branchCount + 4L * count;
   }
 
   /** Returns the number of children. */
@@ -118,10 +126,12 @@ public final class ZnodeChildren {
   ZnodeChildren with(Znode node) {
     int hash = CompactZnodeNameEncoding.hash(node.nameBytes());
     Znode replaced = findSameName(node, hash);
+    Branch changed = root.with(node, hash, 0);
     return new ZnodeChildren(
         replaced == null ? count + 1 : count,
         descendantCount + subtreeSize(node) - subtreeSize(replaced),
-        root.with(node, hash, 0));
+        replaced == null ? branchCountOf(changed, hash) : branchCount,
+        changed);
   }
 
   /** Returns a copy without the child that has the given znode's name. */
@@ -131,10 +141,17 @@ public final class ZnodeChildren {
     if (removed == null) {
       return this;
     }
-    return count == 1
-        ? NONE
-        : new ZnodeChildren(
-            count - 1, descendantCount - subtreeSize(removed), root.without(node, hash, 0));
+    if (count == 1) {
+      return NONE;
+    }
+    Branch changed = root.without(node, hash, 0);
+    return new ZnodeChildren(
+        count - 1, descendantCount - subtreeSize(removed), branchCountOf(changed, hash), changed);
+  }
+
+  /** Returns the number of branches in a trie that differs from this one only along a hash. */
+  private int branchCountOf(Branch changed, int hash) {
+    return branchCount + changed.depth(hash, 0) - root.depth(hash, 0);
   }
 
   /**
@@ -158,11 +175,18 @@ public final class ZnodeChildren {
           Comparator.<Znode>comparingInt(node -> bucket(node.nameBytes(), mask))
               .thenComparingLong(Znode::czxid));
     }
-    List<String> names = new ArrayList<>(count);
-    for (Znode node : nodes) {
-      names.add(node.name());
-    }
-    return names;
+    // Decode each name when it is read. All names of a large parent may not fit in the heap twice.
+    return new AbstractList<>() {
+      @Override
+      public String get(int index) {
+        return nodes.get(index).name();
+      }
+
+      @Override
+      public int size() {
+        return nodes.size();
+      }
+    };
   }
 
   /**
@@ -202,6 +226,23 @@ public final class ZnodeChildren {
   record Branch(int bitmap, Object[] slots) {
     int index(int bit) {
       return Integer.bitCount(bitmap & bit - 1);
+    }
+
+    int depth(int hash, int shift) {
+      int bit = 1 << (hash >>> shift & MASK);
+      return (bitmap & bit) != 0 && slots[index(bit)] instanceof Branch subBranch
+          ? 1 + subBranch.depth(hash, shift + BITS)
+          : 1;
+    }
+
+    int branchCount() {
+      int branches = 1;
+      for (Object slot : slots) {
+        if (slot instanceof Branch subBranch) {
+          branches += subBranch.branchCount();
+        }
+      }
+      return branches;
     }
 
     Branch with(Znode node, int hash, int shift) {

@@ -15,6 +15,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,8 @@ public final class ZnodeTree {
   private static final int CONFIG_NODE_VERSION = -1;
 
   private AclInterner acls = new AclInterner();
+  private AclUsage aclUsage = new AclUsage();
+  private final HeldVersions heldVersions = new HeldVersions();
   private EphemeralIndex ephemerals = new EphemeralIndex();
   private Map<Long, Integer> sessionTimeoutsMs = new HashMap<>();
   private Set<String> containerAndTtlPaths = new HashSet<>();
@@ -105,6 +108,26 @@ public final class ZnodeTree {
     return acls;
   }
 
+  /** Returns the estimated heap of all znodes and their ACLs. */
+  public long heapBytes() {
+    return image.heapBytes() + aclUsage.heapBytes();
+  }
+
+  /** Returns the heap that a znode with this interned ACL adds for it: none if another has it. */
+  public long newAclBytes(List<Acl> acl) {
+    return aclUsage.contains(acl) ? 0 : HeapSizes.acl(acl);
+  }
+
+  /** Records that another thread reads the current version for as long as the condition holds. */
+  public void holdWhile(BooleanSupplier held) {
+    heldVersions.add(lastZxid, image.heapBytes(), held);
+  }
+
+  /** Returns the estimated heap that only the versions from {@link #holdWhile} keep alive. */
+  public long heldBytes() {
+    return heldVersions.heapBytes();
+  }
+
   /** Returns how many times a digest from the log or a snapshot did not match the tree. */
   public long digestMismatchCount() {
     return digestMismatchCount;
@@ -156,8 +179,11 @@ public final class ZnodeTree {
    * @return the znode changes that the transaction made
    */
   public List<ZnodeChange> commit(TxnHeader header, Txn txn, DataTreeEditor.EditResult result) {
+    for (ZnodeChange change : result.changes()) {
+      index(change);
+      count(change);
+    }
     image = result.image();
-    result.changes().forEach(this::index);
     if (txn instanceof CreateSessionTxn created) {
       sessionTimeoutsMs.put(header.sessionId(), created.timeoutMs());
     } else if (txn instanceof CloseSessionTxn) {
@@ -168,6 +194,23 @@ public final class ZnodeTree {
       digests.onApplied(lastZxid, image.digest());
     }
     return result.changes();
+  }
+
+  /** Counts the heap of a change that is not in {@link #image} yet. */
+  private void count(ZnodeChange change) {
+    heldVersions.onChange(image, change);
+    switch (change.kind()) {
+      case CREATED -> aclUsage.add(change.node().acl());
+      case DELETED -> aclUsage.remove(change.node().acl());
+      case ACL_SET -> {
+        aclUsage.add(change.node().acl());
+        Znode before = image.find(change.path());
+        if (before != null) {
+          aclUsage.remove(before.acl());
+        }
+      }
+      case DATA_SET -> {}
+    }
   }
 
   private void index(ZnodeChange change) {
@@ -205,6 +248,7 @@ public final class ZnodeTree {
     sessionTimeoutsMs.clear();
     ephemerals.clear();
     containerAndTtlPaths.clear();
+    aclUsage = new AclUsage();
     lastZxid = zxid;
   }
 
@@ -227,6 +271,7 @@ public final class ZnodeTree {
   public void replaceWith(ZnodeTree other, long zxid) {
     image = other.image;
     acls = other.acls;
+    aclUsage = other.aclUsage;
     ephemerals = other.ephemerals;
     sessionTimeoutsMs = other.sessionTimeoutsMs;
     containerAndTtlPaths = other.containerAndTtlPaths;
@@ -242,6 +287,7 @@ public final class ZnodeTree {
         "",
         snapshot.tree().root(),
         (path, node) -> {
+          aclUsage.add(node.acl());
           if (node.kind() != ZnodeType.PERSISTENT) {
             indexLoaded(path, node);
           }
@@ -276,7 +322,9 @@ public final class ZnodeTree {
    * or {@code /}.
    */
   public void loadNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
-    loader().add(path, data, acls.intern(acl), stat);
+    List<Acl> interned = acls.intern(acl);
+    loader().add(path, data, interned, stat);
+    aclUsage.add(interned);
   }
 
   /** Finishes loading a snapshot. */
@@ -338,6 +386,7 @@ public final class ZnodeTree {
     DataTreeEditor.EditResult result = editor.finish();
     image = result.image();
     for (ZnodeChange change : result.changes()) {
+      aclUsage.remove(change.node().acl());
       ephemerals.remove(change.node().ephemeralOwner(), change.path());
     }
     return result.changes();

@@ -2,8 +2,10 @@ package io.castellan.server.zk.txn;
 
 import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.heap.StateMeter;
 import io.castellan.server.zk.tree.DataTreeEditor;
 import io.castellan.server.zk.tree.DataTreeTxnApplier;
+import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteNullStringMarker;
@@ -27,6 +29,7 @@ import io.castellan.zk.protocol.txn.Txn;
 import io.castellan.zk.protocol.txn.TxnDigest;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -55,6 +58,7 @@ public final class ZkTxnPreparer {
   private final DeleteZnodeTxnPreparer deletePreparer;
   private final UpdateZnodeTxnPreparer updatePreparer;
   private ReconfigValidator reconfigValidator = ReconfigValidator.STANDALONE;
+  private @Nullable ZnodeLimiter limiter;
 
   /**
    * Creates a transaction preparer.
@@ -70,6 +74,12 @@ public final class ZkTxnPreparer {
     this.createPreparer = new CreateZnodeTxnPreparer(acls, sessions, quotas);
     this.deletePreparer = new DeleteZnodeTxnPreparer(acls, sessions);
     this.updatePreparer = new UpdateZnodeTxnPreparer(acls, sessions, quotas);
+  }
+
+  /** Makes this preparer refuse the writes for which the heap has no room, and returns it. */
+  public ZkTxnPreparer limitedBy(StateMeter meter) {
+    limiter = new ZnodeLimiter(meter);
+    return this;
   }
 
   /** Sets the validator for reconfig requests. */
@@ -139,6 +149,7 @@ public final class ZkTxnPreparer {
   }
 
   private Txn prepareOperation(ZkTxnPreparationState context, OpCode op, Object body) {
+    ImmutableDataTree before = context.image();
     Txn txn = buildTxn(context, op, body);
     DataTreeTxnApplier.apply(
         context.editor(),
@@ -146,7 +157,9 @@ public final class ZkTxnPreparer {
         txn,
         context.pending().applied().acls(),
         context.pending().applied().ephemerals());
-    return txn;
+    return limiter == null || limiter.admits(context, before, txn)
+        ? txn
+        : ErrorTxn.of(KeeperError.SYSTEM_ERROR);
   }
 
   private Txn buildTxn(ZkTxnPreparationState context, OpCode op, Object body) {

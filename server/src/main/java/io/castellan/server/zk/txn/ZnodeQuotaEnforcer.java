@@ -30,7 +30,7 @@ final class ZnodeQuotaEnforcer {
   private final boolean enforced;
 
   /** The time of the last warning about each exceeded quota limit, oldest first. */
-  private final Map<String, Long> lastWarningMs = new LinkedHashMap<>();
+  private final Map<Integer, Long> lastWarningMs = new LinkedHashMap<>();
 
   ZnodeQuotaEnforcer(boolean enforced) {
     this.enforced = enforced;
@@ -69,7 +69,8 @@ final class ZnodeQuotaEnforcer {
       return false;
     }
     boolean hard = amount.isHard();
-    String warningKey = prefix + ' ' + dimension;
+    // A hash, because the path may be a megabyte long.
+    int warningKey = (prefix + ' ' + dimension).hashCode();
     Long previousWarningMs = lastWarningMs.get(warningKey);
     if (previousWarningMs == null || nowMs - previousWarningMs >= WARNING_INTERVAL_MS) {
       log.warn(

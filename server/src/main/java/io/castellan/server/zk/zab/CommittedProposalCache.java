@@ -1,5 +1,6 @@
 package io.castellan.server.zk.zab;
 
+import io.castellan.server.zk.tree.HeapSizes;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -13,7 +14,9 @@ import java.util.List;
  */
 public final class CommittedProposalCache {
   private final int maxCount;
+  private final long maxBytes;
   private final Deque<LoggedTxn> txns = new ArrayDeque<>();
+  private long bytes;
   private long lastAddedZxid;
   private long lastEvictedZxid;
 
@@ -21,17 +24,26 @@ public final class CommittedProposalCache {
    * Creates an empty cache.
    *
    * @param maxCount the number of transactions to retain ({@code zookeeper.commitLogCount})
+   * @param maxBytes the heap that they may take; the latest one is retained whatever its size
    */
-  public CommittedProposalCache(int maxCount) {
+  public CommittedProposalCache(int maxCount, long maxBytes) {
     this.maxCount = maxCount;
+    this.maxBytes = maxBytes;
+  }
+
+  long maxBytes() {
+    return maxBytes;
   }
 
   /** Appends a transaction. Transactions must be added in zxid order. */
   public void add(LoggedTxn txn) {
     txns.add(txn);
     lastAddedZxid = txn.zxid();
-    if (txns.size() > maxCount) {
-      lastEvictedZxid = txns.remove().zxid();
+    bytes += HeapSizes.txn(txn.txn());
+    while (txns.size() > maxCount || (bytes > maxBytes && txns.size() > 1)) {
+      LoggedTxn evicted = txns.remove();
+      bytes -= HeapSizes.txn(evicted.txn());
+      lastEvictedZxid = evicted.zxid();
     }
   }
 
@@ -41,6 +53,7 @@ public final class CommittedProposalCache {
    */
   public void clear() {
     txns.clear();
+    bytes = 0;
     lastAddedZxid = 0;
     lastEvictedZxid = 0;
   }

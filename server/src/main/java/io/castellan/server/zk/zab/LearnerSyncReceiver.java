@@ -1,6 +1,7 @@
 package io.castellan.server.zk.zab;
 
 import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.HeapSizes;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
@@ -23,6 +24,9 @@ import org.jspecify.annotations.Nullable;
  * running one of these steps too early.
  */
 public final class LearnerSyncReceiver {
+  /** A DIFF may take this many times the heap of the committed log. */
+  private static final int MAX_DIFF_FACTOR = 4;
+
   private final QuorumPeerLogPosition diskState;
   private final CommittedProposalCache committedLog;
   private final DataTreeOptions treeOptions;
@@ -49,6 +53,7 @@ public final class LearnerSyncReceiver {
   private boolean txnLogEnabled = true;
   private Stage stage = Stage.AWAITING_LEADER_INFO;
   private @Nullable ZabMessage syncStart;
+  private long historyBytes;
   private long epoch;
   private long lastZxid;
 
@@ -226,6 +231,16 @@ public final class LearnerSyncReceiver {
     if (isInSnapshot(message)) {
       return List.of();
     }
+    if (historyBytes > MAX_DIFF_FACTOR * committedLog.maxBytes()
+        && stage == Stage.SYNCING
+        && !(syncStart instanceof ZabMessage.Snap)
+        && !diskState.needsFullSync()) {
+      // The history waits in memory for NEWLEADER, and can be far larger than the tree.
+      return List.of(
+          new ZabStateMachineAction.RequireFullSync(),
+          new ZabStateMachineAction.LeaveRole(
+              "a full sync is needed: the leader's DIFF is too large for the heap"));
+    }
     if (message instanceof ZabMessage.Proposal proposal) {
       if (!advanceIfNext(proposal.txn())) {
         return outOfOrder(proposal.txn().zxid());
@@ -307,6 +322,7 @@ public final class LearnerSyncReceiver {
   private void onCommitted(LoggedTxn txn) {
     if (stage == Stage.SYNCING) {
       history.add(txn);
+      historyBytes += HeapSizes.txn(txn.txn());
     } else {
       committedAfterNewLeader.add(txn);
     }

@@ -3,6 +3,7 @@ package io.castellan.server.zk.quorum;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.zk.heap.HeapTooSmallException;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.netty.buffer.ByteBuf;
@@ -26,6 +27,10 @@ class ZabConnectionTest {
 
         @Override
         public void onClosed(ZabConnection connection) {}
+
+@Override public void afterLogged(Runnable task) { task.run(); }
+
+@Override public void onHeapTooSmall(HeapTooSmallException cause) { throw cause; }
       };
 
   private final EmbeddedChannel channel = new EmbeddedChannel();

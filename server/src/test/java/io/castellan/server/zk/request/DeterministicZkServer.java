@@ -1,5 +1,8 @@
 package io.castellan.server.zk.request;
 
+import io.castellan.server.zk.heap.StateMeter;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.zk.tree.WatchManager;
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.config.ZooFlush;
@@ -105,11 +108,11 @@ final class DeterministicZkServer {
             acls, session -> ZkWritePipeline.check(sessions, session), ZkTxnPreparerConfig.DEFAULT);
     ZkSnapshotScheduler snapshots =
         new ZkSnapshotScheduler(snapshotLane, snapshotWriter, metrics.snapshots());
-    ensemble =
+    WatchManager watches = new WatchManager(); ensemble =
         new ZkWritePipeline(
             lane,
             tree,
-            sessions,
+            sessions, watches, new StateMeter(new StateBudget(1L << 40), tree, sessions, watches),
             new ZkStandaloneRole(preparer, tree, new DefaultLeaderSessionTracker(sessions, clock)),
             new TxnLogAppender(
                 logLane,

@@ -49,7 +49,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private final SimulatedSnapshotStore snapshots;
   private final SimulatedSessionTracker sessions;
   private final ZnodeTree tree = newTree();
-  private CommittedProposalCache committedLog = new CommittedProposalCache(1);
+  private CommittedProposalCache committedLog = new CommittedProposalCache(1, 1L << 30);
   private ZabRole role = new ZabLookingRole();
   private @Nullable FastLeaderElection election;
   private long acceptedEpoch;
@@ -150,7 +150,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     role = new ZabLookingRole();
     sessions.restart();
     quorumConfig.restart();
-    committedLog = new CommittedProposalCache(cluster.commitLogCount);
+    committedLog = new CommittedProposalCache(cluster.commitLogCount, 1L << 30);
     recover(committedLog::add);
     long logEpoch = Zxid.epoch(tree.lastZxid());
     acceptedEpoch = readLong("accepted");

@@ -30,7 +30,7 @@ class ZabFollowerRoleTest {
       new ZabFollowerRole(
           new LearnerSyncReceiver(
               new QuorumPeerLogPosition(1, 0, 0, 0, 0, false),
-              new CommittedProposalCache(500),
+              new CommittedProposalCache(500, 1L << 30),
               RULES,
               new LearnerReconfigHandler(new QuorumConfigTracker(MEMBERS, MEMBERS, false), 1, 2)),
           new QuorumTimeouts(2000, 10, 5),
@@ -143,7 +143,7 @@ class ZabFollowerRoleTest {
         new ZabFollowerRole(
             new LearnerSyncReceiver(
                 new QuorumPeerLogPosition(1, 0, 0, 0, 0, false),
-                new CommittedProposalCache(500),
+                new CommittedProposalCache(500, 1L << 30),
                 RULES,
                 new LearnerReconfigHandler(quorumConfig, 1, 2)),
             new QuorumTimeouts(2000, 10, 5),

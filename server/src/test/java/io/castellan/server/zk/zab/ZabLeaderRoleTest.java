@@ -37,7 +37,7 @@ class ZabLeaderRoleTest {
   private static final Membership MEMBERS =
       Membership.of(Map.of("server.1", "a:1:2", "server.2", "b:1:2", "server.3", "c:1:2"));
 
-  private CommittedProposalCache committedLog = new CommittedProposalCache(500);
+  private CommittedProposalCache committedLog = new CommittedProposalCache(500, 1L << 30);
 
   private ZabLeaderRole newLeader(long epochLimitMs) {
     return newLeader(epochLimitMs, new ZnodeTree(new DataTreeOptions(true, false, false)), false);
@@ -155,7 +155,7 @@ class ZabLeaderRoleTest {
    */
   @Test
   void leaderDisconnectsNewLearnerIfRecentCommitsAreUnavailableForSync() {
-    committedLog = new CommittedProposalCache(0);
+    committedLog = new CommittedProposalCache(0, 1L << 30);
     ZabLeaderRole leader =
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     commit(leader, FIRST + 1);

@@ -33,17 +33,21 @@ final class AclCheckingZnodeReader {
     return onFound.apply(node);
   }
 
-  /** Sets a data watch if the client requested one. */
-  static void watchData(ZkServerConnectionState client, String path, boolean watch) {
-    if (watch) {
+  /** Sets a data watch if the client requested one. Returns false if the heap has no room. */
+  static boolean watchData(ZkServerConnectionState client, String path, boolean watch) {
+    if (watch && client.admitsWatch(false, path, false)) {
       client.watches().addData(path, client);
+      return true;
     }
+    return !watch;
   }
 
-  /** Sets a child watch if the client requested one. */
-  static void watchChildren(ZkServerConnectionState client, String path, boolean watch) {
-    if (watch) {
+  /** Sets a child watch if the client requested one. Returns false if the heap has no room. */
+  static boolean watchChildren(ZkServerConnectionState client, String path, boolean watch) {
+    if (watch && client.admitsWatch(true, path, false)) {
       client.watches().addChild(path, client);
+      return true;
     }
+    return !watch;
   }
 }

@@ -24,6 +24,9 @@ final class AddWatchHandler implements ZkReadRequestHandler<AddWatch.Request> {
 
   @Override
   public ZkResponseBody handle(AddWatch.Request request, ZkServerConnectionState client) {
+    if (!client.admitsWatch(false, request.path(), false)) {
+      return ZkResponseBody.error(KeeperError.SYSTEM_ERROR);
+    }
     switch (request.mode()) {
       case PERSISTENT -> client.watches().addPersistent(request.path(), client);
       case PERSISTENT_RECURSIVE -> client.watches().addRecursive(request.path(), client);

@@ -34,7 +34,9 @@ final class ExistsHandler implements ZkReadRequestHandler<Exists.Request> {
     if (node != null && !client.canRead(node)) {
       return ZkResponseBody.error(KeeperError.NO_AUTH);
     }
-    AclCheckingZnodeReader.watchData(client, path, request.watch());
+    if (!AclCheckingZnodeReader.watchData(client, path, request.watch())) {
+      return ZkResponseBody.error(KeeperError.SYSTEM_ERROR);
+    }
     if (node == null) {
       return ZkResponseBody.error(KeeperError.NO_NODE);
     }

@@ -3,6 +3,7 @@ package io.castellan.server.zk.request.handler;
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
 import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetChildren2;
 
@@ -28,7 +29,9 @@ final class GetChildren2Handler implements ZkReadRequestHandler<GetChildren2.Req
         request.path(),
         node -> {
           client.countRead(request.path(), 0);
-          AclCheckingZnodeReader.watchChildren(client, request.path(), request.watch());
+          if (!AclCheckingZnodeReader.watchChildren(client, request.path(), request.watch())) {
+            return ZkResponseBody.error(KeeperError.SYSTEM_ERROR);
+          }
           return writer -> {
             writer.writeStrings(node.children().names());
             node.writeStat(writer);

@@ -3,6 +3,7 @@ package io.castellan.server.zk.request.handler;
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
 import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetData;
 
@@ -25,7 +26,9 @@ final class GetDataHandler implements ZkReadRequestHandler<GetData.Request> {
         request.path(),
         node -> {
           client.countRead(request.path(), node.dataBytes());
-          AclCheckingZnodeReader.watchData(client, request.path(), request.watch());
+          if (!AclCheckingZnodeReader.watchData(client, request.path(), request.watch())) {
+            return ZkResponseBody.error(KeeperError.SYSTEM_ERROR);
+          }
           return writer -> {
             writer.writeBuffer(node.data());
             node.writeStat(writer);

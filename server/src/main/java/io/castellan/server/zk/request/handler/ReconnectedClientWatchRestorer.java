@@ -26,7 +26,7 @@ record ReconnectedClientWatchRestorer(ZkServerConnectionState client, long relat
         sendEvent(EventType.NODE_DELETED, path, List.of());
       } else if (node.mzxid() > relativeZxid) {
         sendEvent(EventType.NODE_DATA_CHANGED, path, node.acl());
-      } else {
+      } else if (admits(false, path)) {
         client.watches().addData(path, client);
       }
     }
@@ -37,7 +37,7 @@ record ReconnectedClientWatchRestorer(ZkServerConnectionState client, long relat
       Znode node = client.image().find(path);
       if (node != null) {
         sendEvent(EventType.NODE_CREATED, path, node.acl());
-      } else {
+      } else if (admits(false, path)) {
         client.watches().addData(path, client);
       }
     }
@@ -50,10 +50,38 @@ record ReconnectedClientWatchRestorer(ZkServerConnectionState client, long relat
         sendEvent(EventType.NODE_DELETED, path, List.of());
       } else if (node.pzxid() > relativeZxid) {
         sendEvent(EventType.NODE_CHILDREN_CHANGED, path, node.acl());
-      } else {
+      } else if (admits(true, path)) {
         client.watches().addChild(path, client);
       }
     }
+  }
+
+  void watchPersistent(List<String> paths) {
+    for (String path : paths) {
+      if (admits(false, path)) {
+        client.watches().addPersistent(path, client);
+      }
+    }
+  }
+
+  void watchRecursive(List<String> paths) {
+    for (String path : paths) {
+      if (admits(false, path)) {
+        client.watches().addRecursive(path, client);
+      }
+    }
+  }
+
+  /**
+   * Closes the connection if the heap has no room, so that the client tries again. Clients ignore
+   * an error from setWatches, and would wait for events that never come.
+   */
+  private boolean admits(boolean childWatch, String path) {
+    boolean admitted = client.admitsWatch(childWatch, path, true);
+    if (!admitted && !client.isDisconnected()) {
+      client.disconnect();
+    }
+    return admitted;
   }
 
   private void sendEvent(EventType type, String path, List<Acl> acl) {

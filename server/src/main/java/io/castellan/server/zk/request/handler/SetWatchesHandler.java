@@ -86,9 +86,8 @@ final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.
         case DATA -> restorer.watchData(beforeNull);
         case EXIST -> restorer.watchExists(beforeNull);
         case CHILD -> restorer.watchChildren(beforeNull);
-        case PERSISTENT -> paths.forEach(path -> client.watches().addPersistent(path, client));
-        case PERSISTENT_RECURSIVE ->
-            paths.forEach(path -> client.watches().addRecursive(path, client));
+        case PERSISTENT -> restorer.watchPersistent(paths);
+        case PERSISTENT_RECURSIVE -> restorer.watchRecursive(paths);
       }
       if (firstNull >= 0 && V1.vectors.contains(watches.vector())) {
         return ZkResponseBody.error(KeeperError.MARSHALLING_ERROR);
