@@ -71,7 +71,6 @@ final class KnownMissingZkMetrics {
         "response_packet_get_children_cache_misses");
     register(
         "specific to Apache ZooKeeper's Netty connection factory", "netty_queued_buffer_capacity");
-    register("the process exits on the first unrecoverable error", "unrecoverable_error_count");
     register(
         "the port opens only when the server is running", "cnxn_closed_without_zk_server_running");
     register("the hand-off to the log is included in prep_process_time", "proposal_process_time");

@@ -178,7 +178,10 @@ class ZkMonitoringCompatTest {
         addDifference("mntr", "-", metric);
       } else if (reportedByCastellan && reason != null) {
         addDifference("mntr", "+", metric + ", although listed as unreported: " + reason);
-      } else if (!apacheNames.contains(metric) && release == ApacheRelease.ZOOKEEPER_3_9_6) {
+      } else if (!apacheNames.contains(metric)
+          && release == ApacheRelease.ZOOKEEPER_3_9_6
+          // Only Castellan has a budget for state.
+          && !metric.matches("(.*_)?state_(bytes|limit_bytes|refusal_count|bytes_per_kind)")) {
         addDifference("mntr", "+", metric);
       }
     }

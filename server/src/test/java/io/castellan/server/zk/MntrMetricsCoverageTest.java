@@ -48,6 +48,11 @@ class MntrMetricsCoverageTest {
           "restore_error_count",
           "restore_rate_limited_count",
           "restore_time",
+          "unrecoverable_error_count",
+          // ZkHeapLimitTest tests these.
+          "state_bytes",
+          "state_limit_bytes",
+          "state_refusal_count",
           // These metrics need not increase: they are instantaneous values, or latencies that round
           // to 0 ms on a fast disk. Request latency is checked through readlatency and
           // updatelatency instead.
@@ -140,6 +145,7 @@ class MntrMetricsCoverageTest {
       reported.removeAll(increased);
       reported.removeAll(NOT_EXERCISED);
       reported.removeAll(ENSEMBLE_ONLY);
+      reported.removeIf(name -> name.endsWith("_state_bytes_per_kind"));
       // Per-namespace metrics are checked separately below, by the suffix of their names.
       reported.removeIf(name -> name.endsWith("_per_namespace"));
       assertEquals(

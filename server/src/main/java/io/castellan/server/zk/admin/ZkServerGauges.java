@@ -1,6 +1,8 @@
 package io.castellan.server.zk.admin;
 
 import com.sun.management.UnixOperatingSystemMXBean;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
@@ -13,7 +15,10 @@ import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabObserverRole;
 import java.lang.management.ManagementFactory;
+import java.util.Arrays;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 
@@ -72,6 +77,9 @@ public final class ZkServerGauges {
     registry.gaugeSet("quota_count_usage_per_namespace", () -> quotas.get().countUsed());
     registry.gaugeSet("quota_bytes_usage_per_namespace", () -> quotas.get().bytesUsed());
     registry.counter("digest_mismatches_count", () -> ensemble.tree().digestMismatchCount());
+    // An unrecoverable error stops the process.
+    registry.counter("unrecoverable_error_count", () -> 0);
+    registerStateGauges(registry, ensemble.meter().budget());
     if (!ensemble.isStandalone()) {
       registry.gauge("learners", () -> learnerCount(ensemble, ConnectedLearnerRegistry::count));
       registry.gauge(
@@ -84,6 +92,23 @@ public final class ZkServerGauges {
       registry.slowGauge("open_file_descriptor_count", unix::getOpenFileDescriptorCount);
       registry.slowGauge("max_file_descriptor_count", unix::getMaxFileDescriptorCount);
     }
+  }
+
+  private static void registerStateGauges(MetricRegistry registry, StateBudget budget) {
+    registry.gauge("state_bytes", budget::used);
+    registry.gauge("state_limit_bytes", budget::limit);
+    registry.gaugeSet(
+        "state_bytes_per_kind",
+        () -> {
+          Map<String, Number> bytes = new TreeMap<>();
+          for (StateKind kind : StateKind.values()) {
+            bytes.put(kind.label(), budget.used(kind));
+          }
+          return bytes;
+        });
+    registry.counter(
+        "state_refusal_count",
+        () -> Arrays.stream(StateKind.values()).mapToLong(budget::refusals).sum());
   }
 
   private static void registerQuorumGauges(MetricRegistry registry, ZkWritePipeline ensemble) {
