@@ -31,6 +31,7 @@ public final class PartitionHighWatermarkLookup {
   private static final int VERSION = 5;
 
   private static final long LATEST = -1;
+  private static final long EARLIEST = -2;
   private static final long UNKNOWN = -1;
 
   private final HostedPartitionRegistry partitions;
@@ -71,14 +72,29 @@ public final class PartitionHighWatermarkLookup {
    */
   public void find(
       Collection<TopicPartition> requested, Consumer<Map<TopicPartition, Long>> callback) {
-    Map<TopicPartition, Long> highWatermarks = new ConcurrentHashMap<>();
+    find(requested, LATEST, callback);
+  }
+
+  /** Looks up log start offsets, as {@link #find(Collection, Consumer)} does high watermarks. */
+  public void findStarts(
+      Collection<TopicPartition> requested, Consumer<Map<TopicPartition, Long>> callback) {
+    find(requested, EARLIEST, callback);
+  }
+
+  private void find(
+      Collection<TopicPartition> requested,
+      long timestamp,
+      Consumer<Map<TopicPartition, Long>> callback) {
+    Map<TopicPartition, Long> offsets = new ConcurrentHashMap<>();
     Map<BrokerClient, Map<String, List<ListOffsets.Request.Partition>>> remoteByLeader =
         new HashMap<>();
     ClusterImage image = cluster.get();
     for (TopicPartition partition : requested) {
       ThreadSafePartitionFacade hosted = partitions.find(partition);
       if (hosted != null && hosted.role().isLeader()) {
-        highWatermarks.put(partition, hosted.view().highWatermark());
+        offsets.put(
+            partition,
+            timestamp == LATEST ? hosted.view().highWatermark() : hosted.view().logStartOffset());
         continue;
       }
       PartitionImage partitionImage = image.partition(partition.topic(), partition.partition());
@@ -88,28 +104,28 @@ public final class PartitionHighWatermarkLookup {
         remoteByLeader
             .computeIfAbsent(leader, client -> new HashMap<>())
             .computeIfAbsent(partition.topic(), topic -> new ArrayList<>())
-            .add(new ListOffsets.Request.Partition(partition.partition(), -1, LATEST, 1));
+            .add(new ListOffsets.Request.Partition(partition.partition(), -1, timestamp, 1));
       }
     }
     if (remoteByLeader.isEmpty()) {
-      callback.accept(highWatermarks);
+      callback.accept(offsets);
       return;
     }
     AtomicInteger pendingRequests = new AtomicInteger(remoteByLeader.size());
     Runnable onComplete =
         () -> {
           if (pendingRequests.decrementAndGet() == 0) {
-            callback.accept(highWatermarks);
+            callback.accept(offsets);
           }
         };
     remoteByLeader.forEach(
-        (leader, topics) -> sendListOffsets(leader, topics, highWatermarks, onComplete));
+        (leader, topics) -> sendListOffsets(leader, topics, offsets, onComplete));
   }
 
   private static void sendListOffsets(
       BrokerClient leader,
       Map<String, List<ListOffsets.Request.Partition>> topics,
-      Map<TopicPartition, Long> highWatermarks,
+      Map<TopicPartition, Long> offsets,
       Runnable onComplete) {
     List<ListOffsets.Request.Topic> requestTopics = new ArrayList<>();
     topics.forEach(
@@ -126,7 +142,7 @@ public final class PartitionHighWatermarkLookup {
             for (ListOffsets.Response.TopicResponse topic : response.topics()) {
               for (ListOffsets.Response.PartitionResponse partitionResponse : topic.partitions()) {
                 if (partitionResponse.errorCode() == ErrorCode.NONE.code()) {
-                  highWatermarks.put(
+                  offsets.put(
                       new TopicPartition(topic.name(), partitionResponse.partitionIndex()),
                       partitionResponse.offset());
                 }
