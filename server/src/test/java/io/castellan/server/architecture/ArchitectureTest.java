@@ -153,6 +153,7 @@ class ArchitectureTest {
                         "server.heap",
                         "server.http",
                         "server.kafkaclient",
+                        "server.lag",
                         "server.lane",
                         "server.lifecycle",
                         "server.logging",

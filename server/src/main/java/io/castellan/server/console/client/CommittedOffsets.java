@@ -3,6 +3,7 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -33,19 +34,6 @@ public final class CommittedOffsets {
   private static final int UNSUPPORTED = 501;
 
   private CommittedOffsets() {}
-
-  /**
-   * A group's position in one partition.
-   *
-   * @param offset the committed offset, or the start offset of a share group
-   * @param reportedLag the lag that the broker reports for a share group, or -1
-   */
-  public record Position(long offset, long reportedLag) {
-    /** Returns the number of records that the group has yet to consume. */
-    public long lag(long endOffset) {
-      return reportedLag >= 0 ? reportedLag : Math.max(0, endOffset - offset);
-    }
-  }
 
   private record GroupResult(String groupId, short errorCode, Map<PartitionId, Position> offsets) {}
 

@@ -2,17 +2,14 @@ package io.castellan.server.console.groups;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.DecodeException;
-import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.WireReader;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Parses the assignments that the members of a classic group exchange through their coordinator.
+ * Parses the assignments that the workers of a Connect group exchange through their coordinator.
  * Clients write these bytes and no broker validates them, so a malformed assignment counts as
  * empty.
  */
@@ -25,24 +22,7 @@ final class ClassicAssignmentParser {
   private static final int MAX_TASKS = 1_000;
   private static final int MAX_NAME_CHARS = 200;
 
-  private static final Codecs CODECS = Codecs.interpreted();
-
   private ClassicAssignmentParser() {}
-
-  /** Parses a consumer's serialized assignment and returns its partitions by topic. */
-  static Map<String, List<Integer>> consumerPartitions(Bytes assignment) {
-    try {
-      WireReader in = new WireReader(assignment.asByteBuf());
-      // Skip the version field. Every version of a consumer assignment starts with the fields of
-      // version 0.
-      in.readShort();
-      return GroupMember.byTopic(
-          CODECS.of(ConsumerProtocol.Assignment.class, 0).read(in).assignedPartitions().stream()
-              .flatMap(topic -> GroupMember.partitionsOf(topic.topic(), topic.partitions())));
-    } catch (DecodeException malformed) {
-      return Map.of();
-    }
-  }
 
   /**
    * Returns a Connect worker's connectors and tasks. With incremental rebalancing (KIP-415), the

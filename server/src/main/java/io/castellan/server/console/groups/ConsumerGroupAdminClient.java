@@ -1,7 +1,7 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.CommittedOffsets.Position;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.lag.Position;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;

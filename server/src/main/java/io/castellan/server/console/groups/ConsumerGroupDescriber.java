@@ -4,15 +4,13 @@ import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.UnsentKafkaApiCall;
+import io.castellan.server.lag.Assignments;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -67,7 +65,7 @@ final class ConsumerGroupDescriber {
                     member.clientId(),
                     member.clientHost(),
                     type == GroupType.CLASSIC
-                        ? ClassicAssignmentParser.consumerPartitions(member.memberAssignment())
+                        ? Assignments.ofClassic(member.memberAssignment())
                         : Map.of(),
                     type == GroupType.CONNECT
                         ? ClassicAssignmentParser.connectTasks(
@@ -89,9 +87,7 @@ final class ConsumerGroupDescriber {
                     member.instanceId(),
                     member.clientId(),
                     member.clientHost(),
-                    GroupMember.byTopic(
-                        member.assignment().topicPartitions().stream()
-                            .flatMap(t -> GroupMember.partitionsOf(t.topicName(), t.partitions()))),
+                    Assignments.ofConsumer(member),
                     List.of()));
     return new Result(
         group.groupId(),
@@ -120,42 +116,20 @@ final class ConsumerGroupDescriber {
   }
 
   private static Result streamsGroup(StreamsGroupDescribe.Response.DescribedGroup group) {
-    Map<String, List<String>> inputTopics = inputTopicsBySubtopology(group.topology());
+
     return new Result(
         group.groupId(),
         group.errorCode(),
         new GroupDescription(
             group.groupState(),
             Objects.requireNonNullElse(group.assignorName(), ""),
-            convert(group.members(), member -> streamsMember(member, inputTopics))));
+            convert(group.members(), member -> streamsMember(member, group.topology()))));
   }
 
-  private static Map<String, List<String>> inputTopicsBySubtopology(
-      StreamsGroupDescribe.Response.@Nullable Topology topology) {
-    Map<String, List<String>> inputTopics = new HashMap<>();
-    if (topology != null && topology.subtopologies() != null) {
-      for (StreamsGroupDescribe.Response.Subtopology subtopology : topology.subtopologies()) {
-        List<String> topics = new ArrayList<>(subtopology.sourceTopics());
-        subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
-        inputTopics.put(subtopology.subtopologyId(), topics);
-      }
-    }
-    return inputTopics;
-  }
-
-  /**
-   * Converts a member of a streams group. An active task with partition number N consumes partition
-   * N of every input topic of its subtopology.
-   */
   private static GroupMember streamsMember(
-      StreamsGroupDescribe.Response.Member member, Map<String, List<String>> inputTopics) {
+      StreamsGroupDescribe.Response.Member member,
+      StreamsGroupDescribe.Response.@Nullable Topology topology) {
     StreamsGroupDescribe.Response.Assignment assignment = member.assignment();
-    Stream<PartitionId> partitions =
-        assignment.activeTasks().stream()
-            .flatMap(
-                tasks ->
-                    inputTopics.getOrDefault(tasks.subtopologyId(), List.of()).stream()
-                        .flatMap(topic -> GroupMember.partitionsOf(topic, tasks.partitions())));
     List<String> tasks = new ArrayList<>();
     addTaskIds(tasks, assignment.activeTasks(), "");
     addTaskIds(tasks, assignment.standbyTasks(), " (standby)");
@@ -165,7 +139,7 @@ final class ConsumerGroupDescriber {
         member.instanceId(),
         member.clientId(),
         member.clientHost(),
-        GroupMember.byTopic(partitions),
+        Assignments.ofStreams(topology, member),
         tasks);
   }
 

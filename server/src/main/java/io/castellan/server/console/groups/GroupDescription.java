@@ -1,6 +1,7 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,6 +25,18 @@ record GroupDescription(String state, String assignor, List<GroupMember> members
           .forEach(id -> owners.computeIfAbsent(id, key -> new ArrayList<>()).add(member));
     }
     return owners;
+  }
+
+  /**
+   * Returns the group's offsets, and a position for each assigned partition that has none. A share
+   * group gets its start offsets with the first fetch, so it has nothing to read without one.
+   */
+  Map<PartitionId, Position> positions(GroupType type, Map<PartitionId, Position> offsets) {
+    Map<PartitionId, Position> positions = new HashMap<>(offsets);
+    if (type != GroupType.SHARE) {
+      membersByPartition().keySet().forEach(id -> positions.putIfAbsent(id, Position.UNCOMMITTED));
+    }
+    return positions;
   }
 
   /** Returns the topics that have a partition assigned to any member of the group. */

@@ -1,12 +1,13 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.CommittedOffsets.Position;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -72,7 +73,9 @@ public record GroupDetails(
       int partition,
       @OpenApiDescription("For a share group, its start offset") @Nullable Long committedOffset,
       @Nullable Long endOffset,
-      @OpenApiDescription("In records") @Nullable Long lag,
+      @OpenApiDescription(
+              "In records that the log still holds; all of them without a committed offset")
+          @Nullable Long lag,
       @OpenApiDescription("The age of the next unconsumed record") @Nullable Long lagMs,
       @OpenApiDescription("Whether lagMs comes from offset lookups, and not from the record")
           boolean lagEstimated,
@@ -111,7 +114,7 @@ public record GroupDetails(
         stores.open(session, input.address()).load(input.address().id());
     ListedGroup group = snapshot.group();
     GroupDescription description = snapshot.description();
-    Map<PartitionId, Position> offsets = snapshot.offsets();
+    Map<PartitionId, Position> offsets = description.positions(group.type(), snapshot.offsets());
 
     // Fetch the end offsets after the committed offsets. Otherwise a newer committed offset could
     // appear to be beyond the end of the log.
@@ -121,7 +124,7 @@ public record GroupDetails(
         Stream.concat(
             offsets.keySet().stream().map(PartitionId::topic), description.assignedTopics()));
     Map<PartitionId, List<GroupMember>> owners = description.membersByPartition();
-    Set<PartitionId> all = new TreeSet<>(offsets.keySet());
+    Set<PartitionId> all = new TreeSet<>(snapshot.offsets().keySet());
     owners.keySet().stream().filter(ends::exists).forEach(all::add);
 
     List<PartitionId> selected = new ArrayList<>(all);
@@ -157,16 +160,15 @@ public record GroupDetails(
       Map<PartitionId, Position> offsets,
       TopicEndOffsets ends,
       Map<PartitionId, List<GroupMember>> owners) {
-    Map<PartitionId, Long> starts = ends.fetchStartOffsets(page.items());
+
     Map<PartitionId, ConsumerTimeLag> timeLags = new HashMap<>();
     Map<PartitionId, Long> nextOffsets = new HashMap<>();
     for (PartitionId id : page.items()) {
       Position position = offsets.get(id);
-      Long end = ends.endOffset(id);
-      if (position != null && end != null) {
-        long next = Math.max(position.offset(), starts.getOrDefault(id, 0L));
-        if (next < end && position.lag(end) > 0) {
-          nextOffsets.put(id, next);
+      LogRange log = ends.log(id);
+      if (position != null && log != null) {
+        if (position.lag(log) > 0) {
+          nextOffsets.put(id, position.next(log));
         } else {
           timeLags.put(id, ConsumerTimeLag.NONE);
         }
@@ -176,19 +178,20 @@ public record GroupDetails(
     return page.map(
         id -> {
           Position position = offsets.get(id);
-          Long end = ends.endOffset(id);
+          LogRange log = ends.log(id);
+          Long committed = position == null || !position.isCommitted() ? null : position.offset();
           ConsumerTimeLag timeLag = timeLags.get(id);
           return new PartitionLag(
               id.topic(),
               id.partition(),
-              position == null ? null : position.offset(),
-              end,
+              committed,
+              log == null ? null : log.end(),
               ends.lag(id, position),
               timeLag == null ? null : timeLag.millis(),
               timeLag != null && timeLag.estimated(),
-              position != null
-                  && end != null
-                  && (position.offset() > end || position.offset() < starts.getOrDefault(id, 0L)),
+              committed != null
+                  && log != null
+                  && (committed > log.end() || committed < log.start()),
               owners.getOrDefault(id, List.of()).stream()
                   .limit(10)
                   .map(GroupMember::shortName)

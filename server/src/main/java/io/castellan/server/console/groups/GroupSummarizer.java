@@ -1,8 +1,8 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.CommittedOffsets.Position;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * console request.
  */
 final class GroupSummarizer {
-  private static final int GROUPS_PER_DESCRIBE = 200;
+
   private static final int MAX_BUFFERED_OFFSETS = 20_000;
 
   private final TopicEndOffsets endOffsets;
@@ -63,9 +63,12 @@ final class GroupSummarizer {
               Map<String, Row> byId = new HashMap<>();
               ofStore.forEach(group -> byId.put(group.id(), rows.get(group)));
               Function<String, Row> rowOf = id -> byId.getOrDefault(id, new Row());
-              addMembers(store, ofStore, rowOf);
-              store.forEachOffsets(
-                  ofStore, (id, offsets) -> addOffsets(rowOf.apply(id), offsets), onFailure);
+              GroupScan.forEach(
+                  store,
+                  ofStore,
+                  (id, description) -> addMembers(rowOf.apply(id), description),
+                  progress -> addOffsets(rowOf.apply(progress.group()), progress.positions()),
+                  onFailure);
             });
     computeBufferedLags();
 
@@ -78,7 +81,7 @@ final class GroupSummarizer {
                     group.id(),
                     group.type(),
                     group.protocolType(),
-                    row.state,
+                    row.state != null || group.state().isEmpty() ? row.state : group.state(),
                     row.members,
                     row.topics,
                     row.lag));
@@ -87,34 +90,20 @@ final class GroupSummarizer {
     return summaries;
   }
 
-  private void addMembers(
-      ConsumerGroupAdminClient store, List<ListedGroup> groups, Function<String, Row> rowOf) {
-    List<ListedGroup> mayHaveMembers = new ArrayList<>();
-    for (ListedGroup group : groups) {
-      Row row = rowOf.apply(group.id());
-      row.state = group.state().isEmpty() ? null : group.state();
-      if (group.state().equals(ListedGroup.EMPTY_STATE)) {
-        row.members = 0;
-      } else {
-        mayHaveMembers.add(group);
-      }
-    }
-    for (List<ListedGroup> batch : ListSplitter.of(mayHaveMembers, GROUPS_PER_DESCRIBE)) {
-      store
-          .describe(batch, onFailure)
-          .forEach(
-              (id, description) -> {
-                Row row = rowOf.apply(id);
-                row.state = description.state();
-                row.members = description.members().size();
-                row.consumesTopic =
-                    description.assignedTopics().anyMatch(name -> name.equals(topic));
-              });
-    }
+  private void addMembers(Row row, GroupDescription description) {
+    row.state = description.state();
+    row.members = description.members().size();
+    row.consumesTopic = description.assignedTopics().anyMatch(name -> name.equals(topic));
   }
 
   private void addOffsets(Row row, Map<PartitionId, Position> offsets) {
-    row.topics = (int) offsets.keySet().stream().map(PartitionId::topic).distinct().count();
+    row.topics =
+        (int)
+            offsets.entrySet().stream()
+                .filter(entry -> entry.getValue().isCommitted())
+                .map(entry -> entry.getKey().topic())
+                .distinct()
+                .count();
     Map<PartitionId, Position> relevant = new HashMap<>(offsets);
     relevant.keySet().removeIf(id -> topic != null && !id.topic().equals(topic));
     row.consumesTopic |= !relevant.isEmpty();

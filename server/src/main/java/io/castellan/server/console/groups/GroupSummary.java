@@ -12,7 +12,8 @@ public record GroupSummary(
     @Nullable Integer members,
     @OpenApiDescription("The number of topics in which the group has offsets")
         @Nullable Integer topics,
-    @OpenApiDescription("In records; null if the group has no offsets") @Nullable Long lag) {
+    @OpenApiDescription("In records; null if the group has no offsets or assigned partitions")
+        @Nullable Long lag) {
 
   /** Returns the URL parameters that identify the group in the console. */
   public ConsumerGroupUrlParameters address() {

@@ -1,6 +1,5 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.CommittedOffsets.Position;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
@@ -8,6 +7,8 @@ import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +78,7 @@ public record OffsetResetPreview(
     if (input.to() == OffsetResetRequest.Target.SHIFT && partitions.retainAll(current.keySet())) {
       notes.add("Partitions in which the group has no offset cannot be shifted, and are left out.");
     }
-    Map<PartitionId, Long> starts = ends.fetchStartOffsets(partitions);
+
     Map<PartitionId, PartitionOffsetLookup.OffsetAndTimestamp> atTime =
         input.to() == OffsetResetRequest.Target.TIME
             ? ends.search(partitions, input.timeMs())
@@ -86,8 +87,9 @@ public record OffsetResetPreview(
     List<OffsetChange> changes = new ArrayList<>();
     int adjusted = 0;
     for (PartitionId id : partitions) {
-      long start = require(starts.get(id), id);
-      long end = Math.max(start, require(ends.endOffset(id), id));
+      LogRange log = require(ends.log(id), id);
+      long start = log.start();
+      long end = Math.max(start, log.end());
       Position position = current.get(id);
       long wanted =
           switch (Objects.requireNonNull(input.to())) {
@@ -111,7 +113,7 @@ public record OffsetResetPreview(
               id.partition(),
               position == null ? null : position.offset(),
               offset,
-              end - offset));
+              Position.at(offset).lag(log)));
     }
     if (adjusted > 0) {
       notes.add(

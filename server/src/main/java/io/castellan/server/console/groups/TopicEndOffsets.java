@@ -1,10 +1,11 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.client.CommittedOffsets;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -15,14 +16,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches topic metadata and end offsets during one console request, so that each topic is fetched
- * only once.
+ * Caches topic metadata and the ranges of the logs during one console request, so that each topic
+ * is fetched only once.
  */
 final class TopicEndOffsets {
   private final KafkaClusterClient kafka;
   private final Consumer<String> onFailure;
   private final Map<String, Metadata.Response.Topic> topics = new HashMap<>();
-  private final Map<PartitionId, Long> endOffsets = new HashMap<>();
+  private final Map<PartitionId, LogRange> logs = new HashMap<>();
 
   /** Creates an empty cache. {@code onFailure} receives the reasons for missing end offsets. */
   TopicEndOffsets(KafkaClusterClient kafka, Consumer<String> onFailure) {
@@ -38,12 +39,14 @@ final class TopicEndOffsets {
     }
     List<Metadata.Response.Topic> fetched = kafka.metadata(missing).topics();
     fetched.forEach(topic -> topics.put(String.valueOf(topic.name()), topic));
-    Map<PartitionId, Long> ends =
-        PartitionOffsetLookup.fetch(kafka, fetched, PartitionOffsetLookup.LATEST, onFailure);
-    if (ends.size() < fetched.stream().mapToInt(topic -> topic.partitions().size()).sum()) {
+    Map<PartitionId, LogRange> ranges =
+        LogRange.join(
+            PartitionOffsetLookup.fetch(kafka, fetched, PartitionOffsetLookup.EARLIEST, onFailure),
+            PartitionOffsetLookup.fetch(kafka, fetched, PartitionOffsetLookup.LATEST, onFailure));
+    if (ranges.size() < fetched.stream().mapToInt(topic -> topic.partitions().size()).sum()) {
       onFailure.accept("Some partitions have no available leader, so their lag is not included.");
     }
-    endOffsets.putAll(ends);
+    logs.putAll(ranges);
   }
 
   /**
@@ -55,41 +58,27 @@ final class TopicEndOffsets {
     return topic != null && id.partition() >= 0 && id.partition() < topic.partitions().size();
   }
 
-  /** Returns the cached high watermark of a partition, or null if it is unknown. */
-  @Nullable Long endOffset(PartitionId id) {
-    return endOffsets.get(id);
+  /** Returns the cached range of a partition's log, or null if it is unknown. */
+  @Nullable LogRange log(PartitionId id) {
+    return logs.get(id);
   }
 
-  /**
-   * Returns a group's lag in a partition, or null if its committed offset or the partition's end
-   * offset is unknown.
-   */
-  @Nullable Long lag(PartitionId id, CommittedOffsets.@Nullable Position position) {
-    Long end = endOffsets.get(id);
-    return end == null || position == null ? null : position.lag(end);
+  /** Returns a group's lag in a partition, or null if it has no position or the log is unknown. */
+  @Nullable Long lag(PartitionId id, @Nullable Position position) {
+    LogRange log = logs.get(id);
+    return log == null || position == null ? null : position.lag(log);
   }
 
   /**
    * Returns the total consumer lag over the given partitions. Partitions with unknown lag are
    * skipped; if all are unknown, returns null.
    */
-  @Nullable Long totalLag(Map<PartitionId, CommittedOffsets.Position> positions) {
+  @Nullable Long totalLag(Map<PartitionId, Position> positions) {
     return positions.entrySet().stream()
         .map(entry -> lag(entry.getKey(), entry.getValue()))
         .filter(Objects::nonNull)
         .reduce(Long::sum)
         .orElse(null);
-  }
-
-  /**
-   * Fetches the log start offsets of the given partitions, whose topics must already be in this
-   * cache.
-   */
-  Map<PartitionId, Long> fetchStartOffsets(Collection<PartitionId> partitions) {
-    Map<PartitionId, Long> starts = new HashMap<>();
-    search(partitions, PartitionOffsetLookup.EARLIEST)
-        .forEach((id, found) -> starts.put(id, found.offset()));
-    return starts;
   }
 
   /**

@@ -1,11 +1,11 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.CommittedOffsets.Position;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.ZnodePaths;
 import io.castellan.server.console.client.ZnodeSubtreeDeleter;
 import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.lag.Position;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.data.Acl;

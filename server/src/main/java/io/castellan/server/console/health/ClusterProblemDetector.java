@@ -122,8 +122,11 @@ public final class ClusterProblemDetector {
     }
     checkTransactions(kafka);
     if (kafka.lags() != null) {
+      // Only the first few are shown or sent, and abandoned groups have the largest lag.
       kafka.lags().stream()
-          .sorted(Comparator.comparingLong(SampledGroupLag::lag).reversed())
+          .sorted(
+              Comparator.comparingLong(SampledGroupLag::idleMs)
+                  .thenComparingLong(lag -> -lag.lag()))
           .forEach(this::checkLag);
     }
   }
@@ -296,8 +299,11 @@ public final class ClusterProblemDetector {
       return;
     }
     String remedy =
-        "Check that the group's consumers are running and are not stuck on one partition. If they"
-            + " are too slow, add consumers, up to the number of partitions.";
+        lag.idleMs() > 0
+            ? "The group has no members and has not committed since the previous sample. Start its consumers, or"
+                + " delete the group if it is no longer used."
+            : "Check that the group's consumers are running and are not stuck on one partition. If they"
+                + " are too slow, add consumers, up to the number of partitions.";
     ConsumerGroupUrlParameters group =
         ConsumerGroupUrlParameters.of(lag.group(), GroupType.CLASSIC);
     List<Link> links = List.of(new Link(group.displayName(), group.url()));

@@ -104,7 +104,8 @@ final class GroupLagLookup {
               lag,
               growth.getOrDefault(group, 0L),
               windowMs,
-              config.alerts().lagThreshold(group)));
+              config.alerts().lagThreshold(group),
+              sample.idleMs(group)));
     }
     return lags;
   }

@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
  * @param growth by how much the lag has grown in the last {@code windowMs}; 0 unless it has grown
  *     steadily
  * @param threshold the configured limit for this group, or null
+ * @param idleMs how long the group has had neither members nor commits; 0 while it is in use
  */
 public record SampledGroupLag(
-    String group, long lag, long growth, long windowMs, @Nullable Long threshold) {
+    String group, long lag, long growth, long windowMs, @Nullable Long threshold, long idleMs) {
 
   boolean isAboveThreshold() {
     return threshold != null && lag > threshold;

@@ -11,6 +11,8 @@ import java.util.Map;
  * @param metadata the live brokers and all topics
  * @param logDirs empty if that user may not describe the cluster
  * @param lags the lag in records, by group and then by topic
+ * @param lastActiveMs the time of the last sample in which a group had members or its offsets had
+ *     moved; a group that was never seen so is missing
  * @param warnings what is missing from this sample
  */
 public record ClusterMetricSample(
@@ -18,4 +20,12 @@ public record ClusterMetricSample(
     Metadata.Response metadata,
     LogDirUsage logDirs,
     Map<String, Map<String, Long>> lags,
-    List<String> warnings) {}
+    Map<String, Long> lastActiveMs,
+    List<String> warnings) {
+
+  /** Returns how long a group has not been in use, or {@code Long.MAX_VALUE} if it never was. */
+  public long idleMs(String group) {
+    Long activeMs = lastActiveMs.get(group);
+    return activeMs == null ? Long.MAX_VALUE : timeMs - activeMs;
+  }
+}

@@ -3,9 +3,7 @@ package io.castellan.server.console.history;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.ClusterAuthorizedOperations;
-import io.castellan.server.console.client.CommittedOffsets;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.ListGroupsEntry;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.client.PartitionId;
@@ -17,8 +15,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
-import java.util.function.Consumer;
 
 /**
  * Samples a Kafka cluster's metrics by sending the same requests that an admin client would. Not
@@ -34,6 +30,7 @@ final class ClusterMetricSampler {
   private final KafkaClusterClient kafka;
   private final boolean restricted;
   private final TopicTrafficTracker traffic;
+  private final LagSampler groups;
 
   /**
    * One sample of the cluster's metrics, with the values to store in the metric history.
@@ -56,6 +53,7 @@ final class ClusterMetricSampler {
     this.kafka = kafka;
     this.restricted = restricted;
     traffic = new TopicTrafficTracker(emptyAtMs);
+    groups = new LagSampler(kafka, traffic);
   }
 
   /**
@@ -80,7 +78,9 @@ final class ClusterMetricSampler {
     Map<String, PartitionTrafficEstimator.Rate> rates =
         traffic.update(kafka, nowMs, metadata.topics(), sizes, warnings::add);
     Map<String, Map<String, Long>> lags =
-        metadata.topics().isEmpty() ? Map.of() : fetchLags(brokerIds, warnings::add);
+        metadata.topics().isEmpty()
+            ? Map.of()
+            : groups.sample(nowMs, metadata.topics(), warnings::add);
 
     Map<TimeSeriesKey, Float> values = new LinkedHashMap<>();
     putHealth(values, metadata);
@@ -97,28 +97,9 @@ final class ClusterMetricSampler {
     putLags(values, lags);
     putTopics(values, rates, sizes);
     return new Result(
-        new ClusterMetricSample(nowMs, metadata, logDirs, lags, warnings),
+        new ClusterMetricSample(nowMs, metadata, logDirs, lags, groups.lastActiveMs(), warnings),
         values,
         mayDescribeCluster);
-  }
-
-  private Map<String, Map<String, Long>> fetchLags(
-      List<Integer> brokerIds, Consumer<String> onFailure) {
-    Map<String, Map<String, Long>> lags = new TreeMap<>();
-    CommittedOffsets.forEach(
-        kafka,
-        ListGroupsEntry.list(kafka, brokerIds, onFailure),
-        (group, positions) ->
-            positions.forEach(
-                (partition, position) -> {
-                  long endOffset = traffic.endOffset(partition);
-                  if (endOffset >= 0) {
-                    lags.computeIfAbsent(group, id -> new TreeMap<>())
-                        .merge(partition.topic(), position.lag(endOffset), Long::sum);
-                  }
-                }),
-        onFailure);
-    return lags;
   }
 
   private static void putHealth(Map<TimeSeriesKey, Float> values, Metadata.Response metadata) {

@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the time series for a chart. This is the only place where the viewer's permissions are
@@ -65,7 +67,10 @@ final class MetricChartAuthorizer {
    * viewer's permissions with {@link #authorize}.
    */
   static List<ChartLineDefinition> select(
-      KafkaClusterClient kafka, MetricHistoryStore store, MetricChartQuery query) {
+      KafkaClusterClient kafka,
+      MetricHistoryStore store,
+      MetricChartQuery query,
+      @Nullable ClusterMetricSample latest) {
     String topic = Objects.requireNonNullElse(query.topic(), "");
     return switch (query.metric()) {
       case RECORDS_IN ->
@@ -92,7 +97,8 @@ final class MetricChartAuthorizer {
                   "Live brokers", TimeSeriesKey.ofCluster(Measure.LIVE_BROKERS)));
       case LAG -> {
         if (query.group() == null) {
-          yield lagByGroup(kafka, store, topic.isEmpty() ? visibleTopics(kafka) : Set.of(topic));
+          yield lagByGroup(
+              kafka, store, topic.isEmpty() ? visibleTopics(kafka) : Set.of(topic), latest);
         }
         yield topic.isEmpty()
             ? lagOfGroup(kafka, store, query.group())
@@ -125,19 +131,35 @@ final class MetricChartAuthorizer {
   }
 
   /**
-   * Returns a chart line for each of the groups with the largest lag in the given topics. Groups
-   * that the viewer may not describe are left out.
+   * Returns a chart line for each of the groups with the largest lag in the given topics. Half of
+   * the lines are kept for groups that are in use, because abandoned ones have the largest lag.
+   * Groups that the viewer may not describe are left out.
    */
   private static List<ChartLineDefinition> lagByGroup(
-      KafkaClusterClient kafka, MetricHistoryStore store, Set<String> topics) {
+      KafkaClusterClient kafka,
+      MetricHistoryStore store,
+      Set<String> topics,
+      @Nullable ClusterMetricSample latest) {
     Predicate<TimeSeriesKey> inTopics =
         key -> key.measure() == Measure.LAG && topics.contains(key.topic());
     Map<String, Float> totals = new TreeMap<>();
     store.latest(inTopics).forEach((key, lag) -> totals.merge(key.subject(), lag, Float::sum));
-    List<String> candidates = largestFirst(totals, MAX_CANDIDATE_GROUPS);
-    Set<String> groups = DescribePermissionChecker.describableGroups(kafka, candidates);
-    return candidates.stream()
-        .filter(groups::contains)
+    List<String> largest = largestFirst(totals, MAX_CANDIDATE_GROUPS);
+    List<String> inUse =
+        latest == null
+            ? List.of()
+            : largestFirst(totals, totals.size()).stream()
+                .filter(latest.lastActiveMs()::containsKey)
+                .sorted(Comparator.comparingLong(latest::idleMs))
+                .limit(MAX_CANDIDATE_GROUPS)
+                .toList();
+    Set<String> groups =
+        DescribePermissionChecker.describableGroups(
+            kafka, Stream.concat(inUse.stream(), largest.stream()).distinct().toList());
+    return Stream.concat(
+            inUse.stream().filter(groups::contains).limit(MAX_LINES / 2),
+            largest.stream().filter(groups::contains))
+        .distinct()
         .limit(MAX_LINES)
         .sorted()
         .map(

@@ -50,7 +50,9 @@ public record MetricChartData(
     String reasonOff = history.reasonUnavailable();
     MetricHistoryStore store = reasonOff == null ? history.store() : null;
     List<ChartLineDefinition> lines =
-        store == null ? List.of() : MetricChartAuthorizer.select(session.kafka(), store, query);
+        store == null
+            ? List.of()
+            : MetricChartAuthorizer.select(session.kafka(), store, query, history.latestSample());
     MetricSampleTable table =
         store == null ? new MetricSampleTable() : store.read(lines, nowMs, rangeMs, stepMs);
 
@@ -60,7 +62,7 @@ public record MetricChartData(
     if (notice == null && series.isEmpty()) {
       notice =
           (query.metric() == ChartedMetric.LAG
-                  ? "No committed offsets were seen in this range."
+                  ? "No consumer groups were seen in this range."
                   : "No samples yet.")
               + " The console samples the cluster every "
               + NumberAndTimeFormatter.duration(intervalMs)

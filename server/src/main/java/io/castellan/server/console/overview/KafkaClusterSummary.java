@@ -25,7 +25,8 @@ public record KafkaClusterSummary(
     @OpenApiDescription("With those of internal topics") int partitions,
     int underReplicatedPartitions,
     int offlinePartitions,
-    @OpenApiDescription("The groups with committed offsets, at the last history sample")
+    @OpenApiDescription(
+            "The groups with offsets or assigned partitions, at the last history sample")
         @Nullable Integer groups,
     @OpenApiDescription("In records, at the last history sample") @Nullable Long totalLag,
     @OpenApiDescription("Between the last two history samples; needs Describe on the cluster")

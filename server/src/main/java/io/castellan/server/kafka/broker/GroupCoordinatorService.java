@@ -256,7 +256,7 @@ final class GroupCoordinatorService {
      * quickly.
      *
      * @param states the number of groups in each state
-     * @param offsets the committed offsets, without log end offsets
+     * @param offsets the positions of the groups, without the ranges of the logs
      * @param shareKeys the partitions that share groups consume; their progress is in the share
      *     coordinator
      */
@@ -265,7 +265,7 @@ final class GroupCoordinatorService {
   }
 
   /** Takes a snapshot of all groups that this broker coordinates. */
-  void collect(SnapshotCallback callback) {
+  void collect(ClusterImage image, SnapshotCallback callback) {
     // The coordinator shards fill these collections one after another, each on its own lane, so
     // there is no concurrent access.
     List<GroupLag> offsets = new ArrayList<>();
@@ -285,11 +285,7 @@ final class GroupCoordinatorService {
                                   shareKeys.add(
                                       new SharePartitionKey(group.id(), topic, partitionIndex))));
             }
-            shard
-                .offsets(group.id())
-                .forEach(
-                    (partition, committed) ->
-                        offsets.add(new GroupLag(group.id(), partition, committed.offset(), -1)));
+            GroupLagCollector.addPositions(group, shard.offsets(group.id()), image, offsets);
           }
         },
         error -> callback.accept(states, offsets, shareKeys));

@@ -3,6 +3,11 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.CommittedOffset;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
+import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
+import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.share.ShareGroup;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -13,13 +18,19 @@ import io.castellan.server.kafka.share.runtime.PartitionHighWatermarkLookup;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.lag.Assignments;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -31,8 +42,7 @@ import java.util.stream.Collectors;
 
 /**
  * Computes the lag of this broker's groups. Committed offsets come from the group coordinator,
- * share group progress from the share coordinator, and end offsets from the partition leaders. Each
- * leader gets one request for all of its partitions.
+ * share group progress from the share coordinator, and the logs' ranges from the partition leaders.
  */
 final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoCloseable {
   /**
@@ -48,7 +58,7 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
   private final Supplier<ClusterImage> cluster;
   private final EventLoop timer;
   private final PerBrokerClientCache<BrokerClient> clients;
-  private final PartitionHighWatermarkLookup endOffsets;
+  private final PartitionHighWatermarkLookup logOffsets;
 
   /**
    * The executor for the CPU-heavy steps of computing consumer lag, which iterate over all
@@ -75,12 +85,13 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
         interBroker.perBroker(
             new BrokerClientConfig("group-lag", TIMEOUT_MS, TIMEOUT_MS, MAX_RESPONSE_BYTES),
             (client, loop) -> client);
-    this.endOffsets = new PartitionHighWatermarkLookup(partitions, cluster, clients);
+    this.logOffsets = new PartitionHighWatermarkLookup(partitions, cluster, clients);
   }
 
   @Override
   public void collect(Consumer<GroupMetricsSnapshot> report) {
     groups.collect(
+        cluster.get(),
         (byState, offsets, shareKeys) ->
             worker.execute(
                 () ->
@@ -88,7 +99,54 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
                         shareKeys,
                         shareOffsets ->
                             worker.execute(
-                                () -> fetchEndOffsets(byState, offsets, shareOffsets, report)))));
+                                () -> fetchLogRanges(byState, offsets, shareOffsets, report)))));
+  }
+
+  /**
+   * Adds a group's position in each partition that it has committed or is assigned. Runs on its
+   * lane.
+   */
+  static void addPositions(
+      Group group,
+      Map<TopicPartition, CommittedOffset> committed,
+      ClusterImage image,
+      List<GroupLag> out) {
+    committed.forEach(
+        (partition, offset) ->
+            out.add(new GroupLag(group.id(), partition, Position.at(offset.offset()), null)));
+    for (TopicPartition partition : assigned(group, image)) {
+      if (!committed.containsKey(partition)) {
+        out.add(new GroupLag(group.id(), partition, Position.UNCOMMITTED, null));
+      }
+    }
+  }
+
+  private static Set<TopicPartition> assigned(Group group, ClusterImage image) {
+    Set<TopicPartition> assigned = new HashSet<>();
+    if (group.isEmpty() || group instanceof ShareGroup) {
+      return assigned;
+    }
+    if (group instanceof ClassicGroup classic) {
+      if (classic.protocolType().equals("consumer")) {
+        for (PersistedClassicGroup.StoredMember member : classic.describe().members()) {
+          Assignments.ofClassic(member.assignment())
+              .forEach(
+                  (topic, partitions) ->
+                      partitions.stream()
+                          .filter(index -> image.partition(topic, index) != null)
+                          .forEach(index -> assigned.add(new TopicPartition(topic, index))));
+        }
+      }
+      return assigned;
+    }
+    // A server-side assignor assigns every partition of the subscribed topics.
+    for (String name : Objects.requireNonNullElse(group.subscribedTopics(), Set.<String>of())) {
+      TopicImage topic = image.topic(name);
+      for (int index = 0; topic != null && index < topic.partitions().size(); index++) {
+        assigned.add(new TopicPartition(name, index));
+      }
+    }
+    return assigned;
   }
 
   /**
@@ -121,8 +179,9 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
                   new GroupLag(
                       key.groupId(),
                       new TopicPartition(topic.name(), key.partition()),
-                      summary.startOffset() + Math.max(0, summary.deliveryCompleteCount()),
-                      -1));
+                      Position.at(
+                          summary.startOffset() + Math.max(0, summary.deliveryCompleteCount())),
+                      null));
             }
             if (pending.decrementAndGet() == 0) {
               complete.run();
@@ -132,34 +191,33 @@ final class GroupLagCollector implements GroupMetricsSnapshot.Source, AutoClosea
     var unused = timer.schedule(complete, TIMEOUT_MS, TimeUnit.MILLISECONDS);
   }
 
-  private void fetchEndOffsets(
+  private void fetchLogRanges(
       Map<String, Integer> byState,
-      List<GroupLag> committed,
+      List<GroupLag> consumers,
       List<GroupLag> shareOffsets,
       Consumer<GroupMetricsSnapshot> report) {
-    List<GroupLag> offsets = new ArrayList<>(committed);
-    offsets.addAll(shareOffsets);
-    endOffsets.find(
-        offsets.stream().map(GroupLag::partition).collect(Collectors.toSet()),
-        results ->
-            worker.execute(
-                () ->
-                    report.accept(
-                        new GroupMetricsSnapshot(
-                            byState, committed.size(), withEndOffsets(offsets, results)))));
+    int commits = (int) consumers.stream().filter(lag -> lag.position().isCommitted()).count();
+    List<GroupLag> lags = new ArrayList<>(consumers);
+    lags.addAll(shareOffsets);
+    Set<TopicPartition> partitions =
+        lags.stream().map(GroupLag::partition).collect(Collectors.toSet());
+    CompletableFuture<Map<TopicPartition, Long>> starts = new CompletableFuture<>();
+    CompletableFuture<Map<TopicPartition, Long>> ends = new CompletableFuture<>();
+    logOffsets.findStarts(partitions, starts::complete);
+    logOffsets.find(partitions, ends::complete);
+    var unused =
+        starts.thenAcceptBothAsync(
+            ends,
+            (start, end) ->
+                report.accept(
+                    new GroupMetricsSnapshot(byState, commits, withLogs(lags, start, end))),
+            worker);
   }
 
-  private static List<GroupLag> withEndOffsets(
-      List<GroupLag> offsets, Map<TopicPartition, Long> endOffsets) {
-    return offsets.stream()
-        .map(
-            lag ->
-                new GroupLag(
-                    lag.group(),
-                    lag.partition(),
-                    lag.committedOffset(),
-                    endOffsets.getOrDefault(lag.partition(), -1L)))
-        .toList();
+  private static List<GroupLag> withLogs(
+      List<GroupLag> lags, Map<TopicPartition, Long> starts, Map<TopicPartition, Long> ends) {
+    Map<TopicPartition, LogRange> logs = LogRange.join(starts, ends);
+    return lags.stream().map(lag -> lag.withLog(logs.get(lag.partition()))).toList();
   }
 
   /** Closes the connections to brokers that are no longer live. */

@@ -1,22 +1,27 @@
 package io.castellan.server.kafka.common;
 
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
+import org.jspecify.annotations.Nullable;
+
 /**
  * The lag of a group on one partition.
  *
- * @param committedOffset the next offset that the group will read. For a share group, which has no
- *     committed offset, this is the end offset minus the number of records not yet completed
- * @param endOffset the offset after the last readable record, or -1 if no leader reported it
+ * @param log null if no leader reported it
  */
 public record GroupLag(
-    String group, TopicPartition partition, long committedOffset, long endOffset) {
+    String group, TopicPartition partition, Position position, @Nullable LogRange log) {
 
-  /** Returns whether the end offset is known. */
   public boolean isKnown() {
-    return endOffset >= 0;
+    return log != null;
   }
 
-  /** Returns the number of unread records, or 0 if the end offset is unknown. */
+  /** Returns the number of unread records, or 0 if it is not known. */
   public long records() {
-    return isKnown() ? Math.max(0, endOffset - committedOffset) : 0;
+    return log == null ? 0 : position.lag(log);
+  }
+
+  public GroupLag withLog(@Nullable LogRange range) {
+    return new GroupLag(group, partition, position, range);
   }
 }

@@ -82,11 +82,14 @@ public final class GroupMetrics {
     registry.gauge(manager.metric("NumOffsets", "Committed offsets"), () -> groups().offsetCount());
 
     registry
-        .forEachImmutable(() -> latest().exportedLags, GroupMetrics::labels)
+        .forEachImmutable(
+            () ->
+                latest().exportedLags.stream().filter(lag -> lag.position().isCommitted()).toList(),
+            GroupMetrics::labels)
         .gauge(
             MetricDescriptor.of(
                 "kafka_consumergroup_current_offset", "Committed offset of the group"),
-            GroupLag::committedOffset);
+            lag -> lag.position().offset());
     registry
         .forEachImmutable(
             () -> latest().exportedLags.stream().filter(GroupLag::isKnown).toList(),

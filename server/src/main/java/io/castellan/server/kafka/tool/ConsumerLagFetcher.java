@@ -4,19 +4,26 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
+import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.lag.Assignments;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
 import io.castellan.server.logging.LogMessageEscaper;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -26,12 +33,16 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects group lag by fetching committed offsets from every broker and end offsets from the
- * partition leaders.
+ * Collects group lag by fetching offsets and assignments from every broker, and the logs' ranges
+ * from the partition leaders.
  */
 final class ConsumerLagFetcher {
   private static final int METADATA_VERSION = 4;
-  private static final int LIST_GROUPS_VERSION = 1;
+  private static final int DESCRIBE_GROUPS_VERSION = 1;
+
+  /** The first ListGroups version that reports each group's type. */
+  private static final int LIST_GROUPS_VERSION_WITH_TYPE = 5;
+
   private static final int OFFSET_FETCH_VERSION = 3;
   private static final int LIST_OFFSETS_VERSION = 2;
 
@@ -39,6 +50,7 @@ final class ConsumerLagFetcher {
   private static final int SHARE_OFFSETS_VERSION_WITH_LAG = 1;
 
   private static final long LATEST = -1;
+  private static final long EARLIEST = -2;
 
   /**
    * The errors that are transient, because they occur while group coordinators and partition
@@ -116,10 +128,10 @@ final class ConsumerLagFetcher {
 
   /** The state of one attempt to fetch the lags from all brokers. */
   private final class CollectionRun {
-    private final Map<String, Map<TopicPartition, Long>> committed = new TreeMap<>();
+    private final Map<String, Map<TopicPartition, Position>> positions = new TreeMap<>();
+    private final Map<TopicPartition, Long> startOffsets = new HashMap<>();
     private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
-    private final List<GroupLag> shareGroupLags = new ArrayList<>();
-    private final Map<HostPort, Integer> shareOffsetsVersions = new HashMap<>();
+    private final Map<HostPort, ApiVersions.Response> versions = new HashMap<>();
     private final Set<String> errors = new TreeSet<>();
     private boolean retriable;
 
@@ -131,20 +143,18 @@ final class ConsumerLagFetcher {
           recordError(String.valueOf(failure.getMessage()), ErrorCode.COORDINATOR_NOT_AVAILABLE);
         }
       }
-      if (group != null && committed.isEmpty() && shareGroupLags.isEmpty() && errors.isEmpty()) {
+      if (group != null && positions.isEmpty() && errors.isEmpty()) {
         recordError("group " + group, ErrorCode.GROUP_ID_NOT_FOUND);
       }
-      readEndOffsets();
-      List<GroupLag> lags = new ArrayList<>(shareGroupLags);
-      committed.forEach(
-          (name, offsets) ->
-              offsets.forEach(
-                  (partition, offset) -> {
-                    Long end = endOffsets.get(partition);
-                    if (end != null) {
-                      lags.add(new GroupLag(name, partition, offset, end));
-                    }
-                  }));
+      readLogRanges();
+      Map<TopicPartition, LogRange> logs = LogRange.join(startOffsets, endOffsets);
+      List<GroupLag> lags = new ArrayList<>();
+      positions.forEach(
+          (name, ofGroup) ->
+              ofGroup.forEach(
+                  (partition, position) ->
+                      lags.add(new GroupLag(name, partition, position, logs.get(partition)))));
+      lags.removeIf(lag -> !lag.isKnown());
       return new LagResult(lags, errors, retriable);
     }
 
@@ -160,7 +170,7 @@ final class ConsumerLagFetcher {
           client.send(
               broker,
               ApiKey.LIST_GROUPS,
-              LIST_GROUPS_VERSION,
+              Math.max(1, version(broker, ApiKey.LIST_GROUPS, LIST_GROUPS_VERSION_WITH_TYPE)),
               new ListGroups.Request(List.of(), List.of()),
               ListGroups.Response.class);
       if (groups.errorCode() != 0) {
@@ -170,42 +180,122 @@ final class ConsumerLagFetcher {
         if (group == null || group.equals(listed.groupId())) {
           if (listed.protocolType().equals("share")) {
             readShareGroupOffsets(broker, listed.groupId());
-          } else {
-            readOffsets(broker, listed.groupId());
+          } else if (readOffsets(broker, listed.groupId())
+              && !listed.groupState().equals("Empty")) {
+            for (Map<String, List<Integer>> assignment : assignments(broker, listed)) {
+              addUncommitted(listed.groupId(), assignment);
+            }
           }
         }
       }
     }
 
-    /**
-     * Returns the DescribeShareGroupOffsets version to use, or -1 if the broker does not support
-     * it.
-     */
-    private int shareOffsetsVersion(HostPort broker) throws IOException, InterruptedException {
-      Integer cachedVersion = shareOffsetsVersions.get(broker);
-      if (cachedVersion != null) {
-        return cachedVersion;
+    /** Returns the highest version up to {@code wanted} that the broker supports, or -1. */
+    private int version(HostPort broker, ApiKey key, int wanted)
+        throws IOException, InterruptedException {
+      ApiVersions.Response response = versions.get(broker);
+      if (response == null) {
+        response =
+            client.send(
+                broker,
+                ApiKey.API_VERSIONS,
+                0,
+                new ApiVersions.Request("", "", null, -1),
+                ApiVersions.Response.class);
+        versions.put(broker, response);
       }
-      ApiVersions.Response response =
-          client.send(
-              broker,
-              ApiKey.API_VERSIONS,
-              0,
-              new ApiVersions.Request("", "", null, -1),
-              ApiVersions.Response.class);
-      int version = -1;
       for (ApiVersions.Response.ApiVersion api : response.apiKeys()) {
-        if (api.apiKey() == ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS.id()) {
-          version = Math.min(SHARE_OFFSETS_VERSION_WITH_LAG, api.maxVersion());
+        if (api.apiKey() == key.id()) {
+          return Math.min(wanted, api.maxVersion());
         }
       }
-      shareOffsetsVersions.put(broker, version);
-      return version;
+      return -1;
+    }
+
+    private Map<TopicPartition, Position> positionsOf(String group) {
+      return positions.computeIfAbsent(group, name -> new TreeMap<>());
+    }
+
+    private void addUncommitted(String group, Map<String, List<Integer>> assignment) {
+      assignment.forEach(
+          (topic, partitions) ->
+              partitions.forEach(
+                  index ->
+                      positionsOf(group)
+                          .putIfAbsent(new TopicPartition(topic, index), Position.UNCOMMITTED)));
+    }
+
+    /** Returns the partitions of each member. */
+    private List<Map<String, List<Integer>>> assignments(
+        HostPort broker, ListGroups.Response.ListedGroup group)
+        throws IOException, InterruptedException {
+      List<String> ids = List.of(group.groupId());
+      List<Map<String, List<Integer>>> assignments = new ArrayList<>();
+      if (group.groupType().equalsIgnoreCase("consumer")) {
+        var request = new ConsumerGroupDescribe.Request(ids, false);
+        for (var described :
+            client
+                .send(
+                    broker,
+                    ApiKey.CONSUMER_GROUP_DESCRIBE,
+                    0,
+                    request,
+                    ConsumerGroupDescribe.Response.class)
+                .groups()) {
+          checkDescribed(group, described.errorCode());
+          described.members().forEach(member -> assignments.add(Assignments.ofConsumer(member)));
+        }
+      } else if (group.groupType().equalsIgnoreCase("streams")) {
+        var request = new StreamsGroupDescribe.Request(ids, false, false);
+        for (var described :
+            client
+                .send(
+                    broker,
+                    ApiKey.STREAMS_GROUP_DESCRIBE,
+                    0,
+                    request,
+                    StreamsGroupDescribe.Response.class)
+                .groups()) {
+          checkDescribed(group, described.errorCode());
+          described
+              .members()
+              .forEach(
+                  member -> assignments.add(Assignments.ofStreams(described.topology(), member)));
+        }
+      } else if (group.protocolType().equals("consumer")) {
+        var request = new DescribeGroups.Request(ids, false);
+        for (var described :
+            client
+                .send(
+                    broker,
+                    ApiKey.DESCRIBE_GROUPS,
+                    DESCRIBE_GROUPS_VERSION,
+                    request,
+                    DescribeGroups.Response.class)
+                .groups()) {
+          checkDescribed(group, described.errorCode());
+          described
+              .members()
+              .forEach(member -> assignments.add(Assignments.ofClassic(member.memberAssignment())));
+        }
+      }
+      return assignments;
+    }
+
+    /** As with its offsets, a group's topics that the user may not describe are no error. */
+    private void checkDescribed(ListGroups.Response.ListedGroup group, short errorCode) {
+      ErrorCode error = ErrorCode.forCode(errorCode);
+      if (error != ErrorCode.NONE
+          && error != ErrorCode.GROUP_ID_NOT_FOUND
+          && error != ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
+        recordError("group " + group.groupId(), error);
+      }
     }
 
     private void readShareGroupOffsets(HostPort broker, String group)
         throws IOException, InterruptedException {
-      int version = shareOffsetsVersion(broker);
+      int version =
+          version(broker, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION_WITH_LAG);
       if (version < 0) {
         recordError("group " + group, ErrorCode.UNSUPPORTED_VERSION);
         return;
@@ -229,23 +319,18 @@ final class ConsumerLagFetcher {
             if (partition.errorCode() != 0) {
               recordError(
                   group + " in " + topicPartition, ErrorCode.forCode(partition.errorCode()));
-            } else if (partition.lag() >= 0) {
-              long start = partition.startOffset();
-              shareGroupLags.add(
-                  new GroupLag(group, topicPartition, start, start + partition.lag()));
-            } else if (version < SHARE_OFFSETS_VERSION_WITH_LAG && partition.startOffset() >= 0) {
-              // This broker is too old to report share group lag. Compute the lag from the
-              // share-partition start offset, treating it like a consumer group's committed offset.
-              committed
-                  .computeIfAbsent(group, name -> new TreeMap<>())
-                  .put(topicPartition, partition.startOffset());
+            } else if (partition.startOffset() >= 0) {
+              long reportedLag = version < SHARE_OFFSETS_VERSION_WITH_LAG ? -1 : partition.lag();
+              positionsOf(group)
+                  .put(topicPartition, new Position(partition.startOffset(), reportedLag));
             }
           }
         }
       }
     }
 
-    private void readOffsets(HostPort broker, String group)
+    /** Returns whether the offsets could be read. */
+    private boolean readOffsets(HostPort broker, String group)
         throws IOException, InterruptedException {
       OffsetFetch.Response response =
           client.send(
@@ -256,39 +341,47 @@ final class ConsumerLagFetcher {
               OffsetFetch.Response.class);
       if (response.errorCode() != 0) {
         recordError("group " + group, ErrorCode.forCode(response.errorCode()));
-        return;
+        return false;
       }
-      Map<TopicPartition, Long> offsets = new TreeMap<>();
+      Map<TopicPartition, Position> offsets = positionsOf(group);
       for (OffsetFetch.Response.Topic topic : response.topics()) {
         for (OffsetFetch.Response.Partition partition : topic.partitions()) {
           if (partition.committedOffset() >= 0) {
             offsets.put(
                 new TopicPartition(topic.name(), partition.partitionIndex()),
-                partition.committedOffset());
+                Position.at(partition.committedOffset()));
           }
         }
       }
-      committed.put(group, offsets);
+      return true;
     }
 
-    private void readEndOffsets() throws IOException, InterruptedException {
+    private void readLogRanges() throws IOException, InterruptedException {
       Map<String, Set<Integer>> partitionsByTopic = new TreeMap<>();
-      for (Map<TopicPartition, Long> offsets : committed.values()) {
-        for (TopicPartition entry : offsets.keySet()) {
-          partitionsByTopic
-              .computeIfAbsent(entry.topic(), topic -> new TreeSet<>())
-              .add(entry.partition());
-        }
+      Set<String> committedTopics = new HashSet<>();
+      for (Map<TopicPartition, Position> ofGroup : positions.values()) {
+        ofGroup.forEach(
+            (entry, position) -> {
+              partitionsByTopic
+                  .computeIfAbsent(entry.topic(), topic -> new TreeSet<>())
+                  .add(entry.partition());
+              if (position.isCommitted()) {
+                committedTopics.add(entry.topic());
+              }
+            });
       }
       if (partitionsByTopic.isEmpty()) {
         return;
       }
-      Map<HostPort, Map<String, List<ListOffsets.Request.Partition>>> byLeader = new HashMap<>();
+      Map<HostPort, List<TopicPartition>> byLeader = new HashMap<>();
       for (Metadata.Response.Topic topic : metadata(partitionsByTopic.keySet()).topics()) {
         String name = String.valueOf(topic.name());
         ErrorCode error = ErrorCode.forCode(topic.errorCode());
-        if (error != ErrorCode.NONE && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-          // UNKNOWN_TOPIC_OR_PARTITION is ignored, because a deleted topic has no lag.
+        if (error != ErrorCode.NONE
+            && error != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+            && committedTopics.contains(name)) {
+          // A deleted topic has no lag. An assignment may also name an invalid topic, or one that
+          // the user may not describe.
           recordError("topic " + name, error);
         }
         for (Metadata.Response.Partition partition : topic.partitions()) {
@@ -300,9 +393,8 @@ final class ConsumerLagFetcher {
           HostPort leader = known.get(partition.leaderId());
           if (leader != null) {
             byLeader
-                .computeIfAbsent(leader, address -> new TreeMap<>())
-                .computeIfAbsent(name, leaderEntry -> new ArrayList<>())
-                .add(new ListOffsets.Request.Partition(partition.partitionIndex(), -1, LATEST, 1));
+                .computeIfAbsent(leader, address -> new ArrayList<>())
+                .add(new TopicPartition(name, partition.partitionIndex()));
           } else {
             recordError(name + "-" + partition.partitionIndex(), ErrorCode.LEADER_NOT_AVAILABLE);
           }
@@ -310,37 +402,44 @@ final class ConsumerLagFetcher {
       }
       for (var leaderEntry : byLeader.entrySet()) {
         try {
-          readEndOffsets(leaderEntry.getKey(), leaderEntry.getValue());
+          listOffsets(leaderEntry.getKey(), leaderEntry.getValue(), EARLIEST, startOffsets);
+          listOffsets(leaderEntry.getKey(), leaderEntry.getValue(), LATEST, endOffsets);
         } catch (IOException failure) {
           recordError(String.valueOf(failure.getMessage()), ErrorCode.LEADER_NOT_AVAILABLE);
         }
       }
     }
 
-    private void readEndOffsets(
-        HostPort leader, Map<String, List<ListOffsets.Request.Partition>> topics)
+    private void listOffsets(
+        HostPort leader,
+        List<TopicPartition> partitions,
+        long timestamp,
+        Map<TopicPartition, Long> offsets)
         throws IOException, InterruptedException {
+      List<ListOffsets.Request.Topic> topics = new ArrayList<>();
+      TopicPartition.byTopic(partitions)
+          .forEach(
+              (topic, indexes) ->
+                  topics.add(
+                      new ListOffsets.Request.Topic(
+                          topic,
+                          indexes.stream()
+                              .map(
+                                  index ->
+                                      new ListOffsets.Request.Partition(index, -1, timestamp, 1))
+                              .toList())));
       ListOffsets.Response response =
           client.send(
               leader,
               ApiKey.LIST_OFFSETS,
               LIST_OFFSETS_VERSION,
-              new ListOffsets.Request(
-                  -1,
-                  (byte) 0,
-                  topics.entrySet().stream()
-                      .map(
-                          leaderEntry ->
-                              new ListOffsets.Request.Topic(
-                                  leaderEntry.getKey(), leaderEntry.getValue()))
-                      .toList(),
-                  0),
+              new ListOffsets.Request(-1, (byte) 0, topics, 0),
               ListOffsets.Response.class);
       for (ListOffsets.Response.TopicResponse topic : response.topics()) {
         for (ListOffsets.Response.PartitionResponse entry : topic.partitions()) {
           TopicPartition partition = new TopicPartition(topic.name(), entry.partitionIndex());
           if (entry.errorCode() == 0) {
-            endOffsets.put(partition, entry.offset());
+            offsets.put(partition, entry.offset());
           } else {
             recordError(partition.toString(), ErrorCode.forCode(entry.errorCode()));
           }

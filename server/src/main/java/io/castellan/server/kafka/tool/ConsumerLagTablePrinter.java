@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.tool;
 
 import io.castellan.server.kafka.common.GroupLag;
+import io.castellan.server.lag.LogRange;
 import io.castellan.server.logging.LogMessageEscaper;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -69,13 +70,19 @@ final class ConsumerLagTablePrinter {
           new Row(
               LogMessageEscaper.escape(lag.group()),
               topicOrPartition,
-              lag.committedOffset(),
+              consumedUpTo(lag),
               lag.records());
       rows.merge(row.name(), row, Row::plus);
     }
     List<Row> sorted = new ArrayList<>(rows.values());
     sorted.sort((a, b) -> Long.compare(b.records, a.records));
     return sorted;
+  }
+
+  /** Records that are deleted behind a committed offset must not look as if they were consumed. */
+  private static long consumedUpTo(GroupLag lag) {
+    LogRange log = lag.log();
+    return lag.position().isCommitted() || log == null ? lag.position().offset() : log.start();
   }
 
   private static String timeLeft(long records, long perSecond) {

@@ -1,5 +1,6 @@
 package io.castellan.server.console.groups;
 
+import io.castellan.server.lag.Assignments;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.Bytes;
@@ -26,11 +27,11 @@ class ClassicAssignmentParserTest {
 
     assertEquals(
         Map.of("a", List.of(0, 2)),
-        ClassicAssignmentParser.consumerPartitions(Bytes.wrap(assignment)));
+        Assignments.ofClassic(Bytes.wrap(assignment)));
     for (int length = 0; length < assignment.length; length++) {
       assertEquals(
           Map.of(),
-          ClassicAssignmentParser.consumerPartitions(
+          Assignments.ofClassic(
               Bytes.wrap(Arrays.copyOf(assignment, length))));
     }
   }

@@ -37,8 +37,8 @@ class ClusterProblemDetectorTest {
   void healthyClusterHasNoProblems() {
     addTopic("orders", 1, ALL, ALL);
     logDirs.put(1, List.of(new LogDir("/a", true, 100L, 16L), new LogDir("/b", true, null, null)));
-    lags.add(new SampledGroupLag("at-threshold", 100, 0, 300_000, 100L));
-    lags.add(new SampledGroupLag("no-threshold", 1_000_000, 0, 300_000, null));
+    lags.add(new SampledGroupLag("at-threshold", 100, 0, 300_000, 100L, 0));
+    lags.add(new SampledGroupLag("no-threshold", 1_000_000, 0, 300_000, null, 0));
     ensemble = zooKeeper(true, Role.LEADER, Role.FOLLOWER, Role.OBSERVER);
 
     assertEquals(List.of(), findings());
@@ -150,8 +150,8 @@ class ClusterProblemDetectorTest {
 
   @Test
   void laggingGroupsAreListedLargestFirstWithEncodedLinks() {
-    lags.add(new SampledGroupLag("a/b", 101, 0, 300_000, 100L));
-    lags.add(new SampledGroupLag("slow", 5_000, 1_200, 300_000, 100L));
+    lags.add(new SampledGroupLag("a/b", 101, 0, 300_000, 100L, 0));
+    lags.add(new SampledGroupLag("slow", 5_000, 1_200, 300_000, 100L, 0));
 
     assertEquals(
         List.of("WARNING high_lag:slow", "WARNING high_lag:a/b", "WARNING growing_lag:slow"),
@@ -159,6 +159,17 @@ class ClusterProblemDetectorTest {
     assertEquals("/groups/a%2Fb", detect().get(1).affected().get(0).path());
     assertEquals(
         "Its lag has grown by 1,200 records in 5 min, to 5,000.", detect().get(2).impact());
+  }
+
+  @Test
+  void groupsInUseComeBeforeAbandonedOnesWithLargerLag() {
+    lags.add(new SampledGroupLag("abandoned", 9_000, 50, 300_000, null, Long.MAX_VALUE));
+    lags.add(new SampledGroupLag("crashed", 500, 50, 300_000, null, 60_000));
+    lags.add(new SampledGroupLag("live", 100, 50, 300_000, null, 0));
+
+    assertEquals(List.of("live", "crashed", "abandoned"), detect().stream().map(ClusterProblem::subject).toList());
+    assertTrue(detect().get(0).remedy().contains("add consumers"));
+    assertTrue(detect().get(2).remedy().contains("delete the group"));
   }
 
   private void addTopic(String name, int leader, List<Integer> replicas, List<Integer> isr) {

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.metrics;
 
+import io.castellan.server.lag.Position;
+import io.castellan.server.lag.LogRange;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.kafka.common.GroupLag;
@@ -34,7 +36,7 @@ class GroupMetricsTest {
   }
 
   private static GroupLag lag(int partition, long records) {
-    return new GroupLag("billing", new TopicPartition("orders", partition), 100 - records, 100);
+    return new GroupLag("billing", new TopicPartition("orders", partition), Position.at(100 - records), new LogRange(0, 100));
   }
 
   private static String series(String name, int partition) {

@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ResponseHeader;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.kafka.protocol.message.ListOffsets;
@@ -102,7 +103,9 @@ class ConsumerLagToolOldBrokerTest {
     }
     ByteBuf responseBytes = Unpooled.buffer();
     new ResponseHeader(request.getInt()).write(responseBytes, api.responseHeaderVersion(version));
-    write(responseFor(api), version, responseBytes);
+    // The timestamp ends a ListOffsets request for one partition; -2 asks for the log start.
+    boolean asksForStart = request.getLong(request.limit() - Long.BYTES) == -2;
+    write(responseFor(api, asksForStart ? 0 : 10), version, responseBytes);
     out.writeInt(responseBytes.readableBytes());
     responseBytes.readBytes(out, responseBytes.readableBytes());
     out.flush();
@@ -116,11 +119,12 @@ class ConsumerLagToolOldBrokerTest {
     Codecs.interpreted().of((Class<R>) response.getClass(), version).write(response, out);
   }
 
-  private Record responseFor(ApiKey api) {
+  private Record responseFor(ApiKey api, long listedOffset) {
     return switch (api) {
       case API_VERSIONS ->
           new ApiVersions.Response((short) 0, supportedApis, 0, List.of(), -1, List.of(), false);
       case METADATA -> metadata();
+      case DESCRIBE_GROUPS -> new DescribeGroups.Response(0, List.of());
       case LIST_GROUPS ->
           new ListGroups.Response(
               0,
@@ -159,7 +163,7 @@ class ConsumerLagToolOldBrokerTest {
                       "t",
                       List.of(
                           new ListOffsets.Response.PartitionResponse(
-                              0, (short) 0, List.of(), -1, 10, -1)))));
+                              0, (short) 0, List.of(), -1, listedOffset, -1)))));
       default -> throw new IllegalStateException(api.toString());
     };
   }

@@ -1,0 +1,85 @@
+package io.castellan.server.console.history;
+
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.groups.GroupScan;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Samples the lag of every group, and remembers when each was last in use. Not thread-safe. */
+final class LagSampler {
+  private final KafkaClusterClient kafka;
+  private final TopicTrafficTracker traffic;
+
+  /** Like the end offsets, these are kept while a partition is offline. */
+  private final Map<PartitionId, Long> startOffsets = new HashMap<>();
+
+  private Map<String, Activity> activity = Map.of();
+
+  /** A changed {@code offsetSum} reveals consumers that assign their partitions themselves. */
+  private record Activity(long offsetSum, long lastActiveMs) {}
+
+  LagSampler(KafkaClusterClient kafka, TopicTrafficTracker traffic) {
+    this.kafka = kafka;
+    this.traffic = traffic;
+  }
+
+  /** Returns the lag by group and topic. The traffic tracker must have been updated first. */
+  Map<String, Map<String, Long>> sample(
+      long nowMs, List<Metadata.Response.Topic> topics, Consumer<String> onFailure) {
+    startOffsets.putAll(
+        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, onFailure));
+    startOffsets.keySet().removeIf(partition -> traffic.endOffset(partition) < 0);
+    Map<String, Map<String, Long>> lags = new TreeMap<>();
+    Map<String, Activity> current = new HashMap<>();
+    GroupScan.forEach(
+        kafka,
+        progress -> {
+          current.put(progress.group(), activityOf(progress, nowMs));
+          progress
+              .positions()
+              .forEach(
+                  (partition, position) -> {
+                    Long start = startOffsets.get(partition);
+                    if (start != null) {
+                      long lag = position.lag(new LogRange(start, traffic.endOffset(partition)));
+                      lags.computeIfAbsent(progress.group(), id -> new TreeMap<>())
+                          .merge(partition.topic(), lag, Long::sum);
+                    }
+                  });
+        },
+        onFailure);
+    activity = current;
+    return lags;
+  }
+
+  private Activity activityOf(GroupScan.Progress progress, long nowMs) {
+    long offsetSum =
+        progress.positions().values().stream()
+            .filter(Position::isCommitted)
+            .mapToLong(Position::offset)
+            .sum();
+    Activity before = activity.getOrDefault(progress.group(), new Activity(offsetSum, -1));
+    boolean isActive = progress.hasMembers() || offsetSum != before.offsetSum();
+    return new Activity(offsetSum, isActive ? nowMs : before.lastActiveMs());
+  }
+
+  /** See {@link ClusterMetricSample#lastActiveMs}. */
+  Map<String, Long> lastActiveMs() {
+    Map<String, Long> times = new HashMap<>();
+    activity.forEach(
+        (group, seen) -> {
+          if (seen.lastActiveMs() >= 0) {
+            times.put(group, seen.lastActiveMs());
+          }
+        });
+    return times;
+  }
+}
