@@ -16,8 +16,8 @@
     <h1>${title}</h1>
     <p role="alert">${failure.getMessage()}</p>
     <div class="actions">
-      @if(failure.status() >= 500)<a class="button primary" href="${page.url()}">Try again</a>@endif
-      <a class="button" href="/">Go to the overview</a>
+      @if(failure.status() >= 500)<a class="button primary" href="${page.link(page.url())}">Try again</a>@endif
+      <a class="button" href="${page.link("/")}">Go to the overview</a>
     </div>
   </section>
 `)

@@ -19,7 +19,7 @@
 <body>
 <a class="skip-link" href="#main">Skip to content</a>
 <header class="sidebar">
-  <a class="brand" href="/"><img src="${page.asset("logo.svg")}" alt="" width="26" height="26">Castellan</a>
+  <a class="brand" href="${page.link("/")}"><img src="${page.asset("logo.svg")}" alt="" width="26" height="26">Castellan</a>
   @if(page.isAuthenticated())
     <nav aria-label="Sections">
       @template.components.navLink(page = page, section = "", label = "Overview")
@@ -37,14 +37,14 @@
   <div class="sidebar-footer">
     @if(page.isReadOnly())<span class="badge">Read-only</span>@endif
     @if(page.user() != null)
-      <form method="post" action="/logout">
+      <form method="post" action="${page.link("/logout")}">
         <input type="hidden" name="_csrf" value="${page.csrfToken()}">
         <span class="user" title="${page.user()}">${page.user()}</span>
         <button class="link">Log out</button>
       </form>
     @endif
     <button class="link" id="theme-toggle" type="button">Switch theme</button>
-    @if(page.isAuthenticated())<a href="/api/v1/openapi.json">API</a>@endif
+    @if(page.isAuthenticated())<a href="${page.link("/api/v1/openapi.json")}">API</a>@endif
     <span class="version">${page.version()}</span>
   </div>
 </header>

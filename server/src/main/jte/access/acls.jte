@@ -26,7 +26,7 @@
         <div class="empty">
           @if(input.search() != null || input.resourceType() != null || input.appliesTo() != null)
             <h2>No ACL matches</h2>
-            <p><a href="/access">Show all ACLs</a></p>
+            <p><a href="${page.link("/access")}">Show all ACLs</a></p>
           @else
             <h2>No ACLs yet</h2>
             <p>Only super users have access, unless the brokers set <code>allow.everyone.if.no.acl.found</code>.</p>

@@ -7,8 +7,8 @@
 @param Content content
 @template.layout(page = page, title = "Broker " + id, content = @`
   <header class="page-header">
-    <div><a class="breadcrumb" href="/brokers">Brokers</a><h1>Broker ${id}</h1></div>
-    @if(!page.isReadOnly())<a class="button" href="${WebConsoleUrlBuilder.withParameter("/brokers/reassignments/plan", "drain", id)}">Propose a plan to drain it</a>@endif
+    <div><a class="breadcrumb" href="${page.link("/brokers")}">Brokers</a><h1>Broker ${id}</h1></div>
+    @if(!page.isReadOnly())<a class="button" href="${page.link(WebConsoleUrlBuilder.withParameter("/brokers/reassignments/plan", "drain", id))}">Propose a plan to drain it</a>@endif
   </header>
   <nav class="tabs" aria-label="Broker">
     @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("brokers", id), label = "Log directories")

@@ -8,7 +8,7 @@
   @template.components.live(page = page, content = @`
     @template.components.warnings(model.warnings())
     @if(model.throttled())
-      <div class="alert warning" role="status"><p>Replication is throttled. <a href="/brokers/reassignments">Review or remove the throttle</a>.</p></div>
+      <div class="alert warning" role="status"><p>Replication is throttled. <a href="${page.link("/brokers/reassignments")}">Review or remove the throttle</a>.</p></div>
     @endif
     !{long running = model.brokers().stream().filter(BrokerList.BrokerSummary::live).count();}
     <dl class="stats">
@@ -29,7 +29,7 @@
           <tbody>
           @for(var broker : model.brokers())
             <tr>
-              <th scope="row"><a href="${WebConsoleUrlBuilder.path("brokers", broker.id())}">Broker ${broker.id()}</a></th>
+              <th scope="row"><a href="${page.link(WebConsoleUrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
               <td>@template.brokers.state(broker)</td>
               <td class="mono">${broker.address() == null ? "–" : broker.address()}</td>
               <td>${broker.rack() == null ? "–" : broker.rack()}</td>

@@ -7,7 +7,7 @@
 @param ReassignmentPlan model
 !{String title = input.drain().isEmpty() ? "Plan to balance the cluster" : "Plan to drain broker " + list(input.drain());}
 @template.layout(page = page, title = title, content = @`
-  <header class="page-header"><div><a class="breadcrumb" href="/brokers/reassignments">Reassignment</a><h1>${title}</h1></div></header>
+  <header class="page-header"><div><a class="breadcrumb" href="${page.link("/brokers/reassignments")}">Reassignment</a><h1>${title}</h1></div></header>
   @template.components.warnings(model.warnings())
   @if(model.leaderlessPartitions() > 0)
     <div class="alert warning" role="status">The plan leaves out ${count(model.leaderlessPartitions(), "partition")} without a leader to copy from. Start a broker that has an in-sync replica first.</div>
@@ -42,7 +42,7 @@
         <tbody>
         @for(var broker : model.brokers())
           <tr>
-            <th scope="row"><a href="${WebConsoleUrlBuilder.path("brokers", broker.id())}">Broker ${broker.id()}</a></th>
+            <th scope="row"><a href="${page.link(WebConsoleUrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
             <td>${broker.rack() == null ? "–" : broker.rack()}</td>
             <td class="numeric">${number(broker.replicasBefore())} → <strong>${number(broker.replicasAfter())}</strong></td>
             <td class="numeric">${number(broker.preferredLeadersBefore())} → <strong>${number(broker.preferredLeadersAfter())}</strong></td>
@@ -60,7 +60,7 @@
           <tbody>
           @for(var move : model.moves().items())
             <tr>
-              <th scope="row" class="wrap"><a href="${WebConsoleUrlBuilder.path("topics", move.topic())}">${move.topic()}</a></th>
+              <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
               <td class="numeric">${move.partition()}</td>
               <td>${list(move.from())}</td>
               <td>${list(move.to())}</td>

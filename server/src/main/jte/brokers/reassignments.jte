@@ -23,7 +23,7 @@
             <tbody>
             @for(var move : model.partitions().items())
               <tr>
-                <th scope="row" class="wrap"><a href="${WebConsoleUrlBuilder.path("topics", move.topic())}">${move.topic()}</a></th>
+                <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
                 <td class="numeric">${move.partition()}</td>
                 <td>${list(move.from())}</td>
                 <td>${list(move.to())}</td>
@@ -73,9 +73,9 @@
     <section class="card padded">
       <h2>Balance the cluster</h2>
       <p>Spreads replicas and preferred leaders evenly over brokers and racks, for example after you add a broker.</p>
-      <div class="actions"><a class="button" href="/brokers/reassignments/plan">Propose a plan to balance</a></div>
+      <div class="actions"><a class="button" href="${page.link("/brokers/reassignments/plan")}">Propose a plan to balance</a></div>
     </section>
-    <form class="card padded" action="/brokers/reassignments/plan">
+    <form class="card padded" action="${page.link("/brokers/reassignments/plan")}">
       <h2>Drain brokers</h2>
       <p>Moves all replicas off the selected brokers, so that you can remove them from the cluster.</p>
       <label>Brokers to drain

@@ -8,7 +8,7 @@
 @param boolean allowedIfReadOnly = false
 @param Content content
 @if(allowedIfReadOnly || !page.isReadOnly())
-  <form class="${cssClass}" method="post" action="${action}" hx-post="${action}" hx-target="find .form-feedback" hx-sync="this:drop">
+  <form class="${cssClass}" method="post" action="${page.link(action)}" hx-post="${page.link(action)}" hx-target="find .form-feedback" hx-sync="this:drop">
     <input type="hidden" name="_csrf" value="${page.csrfToken()}">
     <input type="hidden" name="_method" value="${method}">
     ${content}

@@ -18,6 +18,6 @@
       @endfor
     </div>
   </div>
-  <noscript><div class="alert">Charts need JavaScript. Their data is available under /api/v1/history.</div></noscript>
+  <noscript><div class="alert">Charts need JavaScript. Their data is available under ${page.link("/api/v1/history")}.</div></noscript>
   <div class="charts">${content}</div>
 </section>

@@ -7,7 +7,7 @@
 @param String consequences
 @param Map<String, List<String>> fields
 <dialog open aria-labelledby="dialog-title">
-  <form method="post" action="${page.path()}" hx-post="${page.path()}" hx-target="find .form-feedback" hx-sync="this:drop">
+  <form method="post" action="${page.link(page.path())}" hx-post="${page.link(page.path())}" hx-target="find .form-feedback" hx-sync="this:drop">
     <h2 id="dialog-title">${description}?</h2>
     <p>${consequences}</p>
     @for(var field : fields.entrySet())

@@ -5,6 +5,6 @@
 @param String id = "live"
 @param int seconds = 5
 @param Content content
-<div id="${id}" class="stack" data-live hx-get="${page.url()}" hx-trigger="every ${seconds}s" hx-select="#${id}" hx-swap="outerHTML" hx-sync="this:drop" hx-disinherit="*">
+<div id="${id}" class="stack" data-live hx-get="${page.link(page.url())}" hx-trigger="every ${seconds}s" hx-select="#${id}" hx-swap="outerHTML" hx-sync="this:drop" hx-disinherit="*">
   ${content}
 </div>

@@ -2,4 +2,4 @@
 @param WebConsoleTemplateContext page
 @param String section
 @param String label
-<a href="/${section}" aria-current="${page.section().equals(section) ? "page" : null}">${label}</a>
+<a href="${page.link("/" + section)}" aria-current="${page.section().equals(section) ? "page" : null}">${label}</a>

@@ -7,5 +7,5 @@
 @param boolean numeric = false
 @param boolean ascending = false
 <th scope="col" class="${numeric ? "numeric" : null}" aria-sort="${active ? (ascending ? "ascending" : "descending") : null}">
-  <a href="${page.urlWith("sort", key.name().toLowerCase(java.util.Locale.ROOT))}">${label}</a>
+  <a href="${page.link(page.urlWith("sort", key.name().toLowerCase(java.util.Locale.ROOT)))}">${label}</a>
 </th>

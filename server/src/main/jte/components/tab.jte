@@ -4,4 +4,4 @@
 @param String href
 @param String label
 @param boolean withSubpages = false
-<a href="${href}" aria-current="${page.path().equals(href) || (withSubpages && page.path().startsWith(href + "/")) ? "page" : null}">${label}</a>
+<a href="${page.link(href)}" aria-current="${page.path().equals(href) || (withSubpages && page.path().startsWith(href + "/")) ? "page" : null}">${label}</a>

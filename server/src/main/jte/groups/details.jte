@@ -12,16 +12,16 @@
 @template.layout(page = page, title = address.displayName(), content = @`
   <header class="page-header">
     <div>
-      <a class="breadcrumb" href="/groups">Groups</a>
+      <a class="breadcrumb" href="${page.link("/groups")}">Groups</a>
       <h1>${address.displayName()}</h1>
       <p class="muted wrap">
         ${model.type() == GroupType.OTHER ? "Group of protocol type " + model.protocolType() : model.type().label() + " group"}
-        @if(model.coordinator() != null) · coordinated by <a href="${WebConsoleUrlBuilder.path("brokers", model.coordinator())}">broker ${model.coordinator()}</a>@endif
+        @if(model.coordinator() != null) · coordinated by <a href="${page.link(WebConsoleUrlBuilder.path("brokers", model.coordinator()))}">broker ${model.coordinator()}</a>@endif
       </p>
     </div>
     @if(!page.isReadOnly())
       <div class="actions">
-        @if(consumes)<a class="button" href="${WebConsoleUrlBuilder.withParameter(address.url("reset"), "topic", input.topic())}">Reset offsets</a>@endif
+        @if(consumes)<a class="button" href="${page.link(WebConsoleUrlBuilder.withParameter(address.url("reset"), "topic", input.topic()))}">Reset offsets</a>@endif
         @template.components.actionForm(page = page, action = address.url(), method = "DELETE", cssClass = "form inline", content = @`
           <button class="danger">Delete group</button>
         `)
@@ -44,7 +44,7 @@
   <%-- History is recorded only for groups in Kafka, and an empty parameter would select all. --%>
   @if(consumes && model.type() != GroupType.ZOOKEEPER && !model.id().isEmpty())
     @template.components.chartPanel(page = page, content = @`
-      @template.components.chart(title = "Lag", metric = "lag", group = model.id())
+      @template.components.chart(page = page, title = "Lag", metric = "lag", group = model.id())
     `)
   @endif
 `)

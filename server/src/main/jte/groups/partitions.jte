@@ -12,7 +12,7 @@
   <div class="toolbar">
     <h2>Partitions</h2>
     @if(input.topic() != null)
-      <span class="muted wrap">Only ${input.topic()}</span> <a href="${page.urlWith("topic", null)}">Show all topics</a>
+      <span class="muted wrap">Only ${input.topic()}</span> <a href="${page.link(page.urlWith("topic", null))}">Show all topics</a>
     @endif
   </div>
   @if(model.partitions().total() == 0)
@@ -34,7 +34,7 @@
         <tbody>
         @for(var partition : model.partitions().items())
           <tr>
-            <th scope="row" class="wrap"><a href="${WebConsoleUrlBuilder.path("topics", partition.topic())}">${partition.topic()}</a></th>
+            <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", partition.topic()))}">${partition.topic()}</a></th>
             <td class="numeric">${partition.partition()}</td>
             <td class="numeric">
               @if(partition.outOfRange())<span class="badge warning" title="The log does not contain this offset, so a consumer starts where auto.offset.reset says.">Out of range</span>@endif

@@ -13,13 +13,13 @@
   <link rel="stylesheet" href="${page.asset("groups.css")}">
   <header class="page-header">
     <div>
-      <a class="breadcrumb" href="/groups">Groups</a> <a class="breadcrumb wrap" href="${address.url()}">${address.displayName()}</a>
+      <a class="breadcrumb" href="${page.link("/groups")}">Groups</a> <a class="breadcrumb wrap" href="${page.link(address.url())}">${address.displayName()}</a>
       <h1>Reset offsets</h1>
     </div>
   </header>
   <section class="card padded">
     <%-- The response is either this page with a new preview, or a failure. --%>
-    <form class="form reset-form" action="${page.path()}" hx-get="${page.path()}" hx-target="#preview" hx-select="#preview > *, .alert[role=alert]" hx-replace-url="true" hx-sync="this:replace">
+    <form class="form reset-form" action="${page.link(page.path())}" hx-get="${page.link(page.path())}" hx-target="#preview" hx-select="#preview > *, .alert[role=alert]" hx-replace-url="true" hx-sync="this:replace">
       @if(input.storage() != null)<input type="hidden" name="storage" value="${input.storage().name()}">@endif
       <div class="columns">
         <label>Topic <input name="topic" value="${input.topic()}" list="group-topics" placeholder="All topics of the group" autocomplete="off"></label>

@@ -26,7 +26,7 @@
     <div class="empty">
       @if(input.search() != null || input.type() != null)
         <h2>No group matches</h2>
-        <p>No group that you may describe matches this search. <a href="${page.path()}">Show all groups</a></p>
+        <p>No group that you may describe matches this search. <a href="${page.link(page.path())}">Show all groups</a></p>
       @elseif(input.topic() != null)
         <h2>No group consumes this topic</h2>
         <p>A group appears here once it is assigned one of the partitions or commits an offset, if your ACLs let you describe it.</p>
@@ -51,7 +51,7 @@
         <tbody>
         @for(var group : model.groups().items())
           <tr>
-            <th scope="row" class="wrap"><a href="${WebConsoleUrlBuilder.withParameter(group.address().url(), "topic", input.topic())}">${group.address().displayName()}</a></th>
+            <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.withParameter(group.address().url(), "topic", input.topic()))}">${group.address().displayName()}</a></th>
             <td>${group.type().label()}@if(group.type() == GroupType.OTHER) <span class="muted">${group.protocolType()}</span>@endif</td>
             <td>@template.groups.state(group.state())</td>
             <td class="numeric">${number(group.members())}</td>

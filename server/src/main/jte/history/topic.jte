@@ -4,9 +4,9 @@
 @param MetricHistoryConsoleRoutes.TopicPage model
 @template.topics.topicPage(page = page, topic = model.topic(), content = @`
   @template.components.chartPanel(page = page, content = @`
-    @template.components.chart(title = "Records in", metric = "records_in", topic = model.topic())
-    @template.components.chart(title = "Bytes in (estimated)", metric = "bytes_in", topic = model.topic())
-    @template.components.chart(title = "Size of one replica", metric = "size", topic = model.topic())
-    @template.components.chart(title = "Lag by group", metric = "lag", topic = model.topic())
+    @template.components.chart(page = page, title = "Records in", metric = "records_in", topic = model.topic())
+    @template.components.chart(page = page, title = "Bytes in (estimated)", metric = "bytes_in", topic = model.topic())
+    @template.components.chart(page = page, title = "Size of one replica", metric = "size", topic = model.topic())
+    @template.components.chart(page = page, title = "Lag by group", metric = "lag", topic = model.topic())
   `)
 `)

@@ -20,10 +20,10 @@
       <nav class="formats" aria-label="Show as">
         @for(KeyValueDisplayFormat view : List.of(KeyValueDisplayFormat.JSON, KeyValueDisplayFormat.TEXT, KeyValueDisplayFormat.HEX))
           !{boolean current = view == Objects.requireNonNullElse(input.view(), KeyValueDisplayFormat.JSON);}
-          <a aria-current="${current ? "true" : null}" href="${page.urlWith("view", view.parameter())}">${view.label()}</a>
+          <a aria-current="${current ? "true" : null}" href="${page.link(page.urlWith("view", view.parameter()))}">${view.label()}</a>
         @endfor
       </nav>
-      <a href="${WebConsoleUrlBuilder.withParameter(WebConsoleUrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset())}">Browse from here</a>
+      <a href="${page.link(WebConsoleUrlBuilder.withParameter(WebConsoleUrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset()))}">Browse from here</a>
     </div>
     @if(model.problem() != null)
       <div class="alert warning">${model.problem()}</div>
@@ -40,8 +40,8 @@
     @endif
   </section>
   @if(model.problem() == null)
-    @template.messages.field(label = "Key", data = model.key(), downloadUrl = path + "/key", ifNull = "The key is null.")
-    @template.messages.field(label = "Value", data = model.value(), downloadUrl = path + "/value", ifNull = "The value is null, so this record is a tombstone.")
+    @template.messages.field(page = page, label = "Key", data = model.key(), downloadUrl = path + "/key", ifNull = "The key is null.")
+    @template.messages.field(page = page, label = "Value", data = model.value(), downloadUrl = path + "/value", ifNull = "The value is null, so this record is a tombstone.")
     <section class="card">
       <div class="toolbar">
         <h2>Headers</h2>

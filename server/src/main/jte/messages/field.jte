@@ -2,6 +2,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.messages.RecordFieldDisplayText
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
+@import io.castellan.server.console.web.WebConsoleTemplateContext
+@param WebConsoleTemplateContext page
 @param String label
 @param RecordFieldDisplayText data
 @param String downloadUrl
@@ -12,7 +14,7 @@
     @if(data != null)
       @if(data.binary())<span class="badge">Binary</span>@endif
       <span class="muted">${bytes((long) data.sizeBytes())}</span>
-      <a class="button small" href="${downloadUrl}" aria-label="Download the ${label}">Download</a>
+      <a class="button small" href="${page.link(downloadUrl)}" aria-label="Download the ${label}">Download</a>
     @endif
   </div>
   @if(data == null)

@@ -17,7 +17,7 @@
   <link rel="stylesheet" href="${page.asset("messages.css")}">
   <script src="${page.asset("messages.js")}" defer></script>
   <script src="${page.asset("messages-export.js")}" defer></script>
-  @template.messages.selection(path = path, input = input, partitions = model.partitions())
+  @template.messages.selection(page = page, path = path, input = input, partitions = model.partitions())
   <div id="message-warnings" class="alert warning" role="status" hidden="${model.warnings().isEmpty()}">@for(String warning : model.warnings())<div>${warning}</div>@endfor</div>
   <div id="message-unstable" class="alert accent" hidden="${model.progress().unstable() == 0}">
     An open transaction hides the last ${count(model.progress().unstable(), "offset")}, as it does from read_committed consumers.
@@ -33,19 +33,19 @@
       @if(live)
         <button id="tail-toggle" type="button">Pause</button>
       @else
-        <a class="button" href="${input.url(path, Start.LIVE)}">Live tail</a>
+        <a class="button" href="${page.link(input.url(path, Start.LIVE))}">Live tail</a>
       @endif
       <details class="message-menu">
         <summary class="button">Export</summary>
         <div class="card padded">
           <p class="muted">Exports the selected records, up to 100,000 records or 100 MiB.</p>
           <div class="actions">
-            <button type="button" data-export="jsonl" data-topic="${input.topic()}" data-url="${input.url("/api/v1" + path + "/export/jsonl", browseStart)}">JSON Lines</button>
-            <button type="button" data-export="csv" data-topic="${input.topic()}" data-url="${input.url("/api/v1" + path + "/export/csv", browseStart)}">CSV</button>
+            <button type="button" data-export="jsonl" data-topic="${input.topic()}" data-url="${page.link(input.url("/api/v1" + path + "/export/jsonl", browseStart))}">JSON Lines</button>
+            <button type="button" data-export="csv" data-topic="${input.topic()}" data-url="${page.link(input.url("/api/v1" + path + "/export/csv", browseStart))}">CSV</button>
           </div>
         </div>
       </details>
-      @if(!page.isReadOnly())<a class="button" href="${path + "/new"}">Produce a message</a>@endif
+      @if(!page.isReadOnly())<a class="button" href="${page.link(path + "/new")}">Produce a message</a>@endif
     </div>
     <div id="search-progress" class="toolbar" hidden>
       <progress aria-label="Search progress"></progress>
@@ -61,7 +61,7 @@
         @for(var message : model.messages())
           <tr>
             <th scope="row">
-              <a href="${path + WebConsoleUrlBuilder.path(message.partition(), message.offset())}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
+              <a href="${page.link(path + WebConsoleUrlBuilder.path(message.partition(), message.offset()))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
               @template.messages.transaction(message.transaction())
             </th>
             <td>${message.partition()}</td>
@@ -109,8 +109,8 @@
         <span class="muted">
           <output id="message-count">${count(model.messages().size(), "record")}</output>@if(model.approximateOrder()). Not all partitions fit into one request, so the order across partitions is approximate.@endif
         </span>
-        @if(input.cursor() != null)<a class="button" href="${firstUrl}">First page</a>@endif
-        <a id="next-page" class="button" rel="next" href="${WebConsoleUrlBuilder.withParameter(firstUrl, "cursor", model.cursor())}" hidden="${model.progress().remaining() == 0}">${newestFirst ? "Older" : "Newer"}</a>
+        @if(input.cursor() != null)<a class="button" href="${page.link(firstUrl)}">First page</a>@endif
+        <a id="next-page" class="button" rel="next" href="${page.link(WebConsoleUrlBuilder.withParameter(firstUrl, "cursor", model.cursor()))}" hidden="${model.progress().remaining() == 0}">${newestFirst ? "Older" : "Newer"}</a>
       </nav>
     @endif
   </section>

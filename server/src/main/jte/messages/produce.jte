@@ -27,7 +27,7 @@
         <input name="partition" type="number" min="0" max="${model.partitions() - 1}" placeholder="Automatic">
         <small>From 0 to ${model.partitions() - 1}. Leave it empty to choose by the key, as the Java producer does.</small>
       </label>
-      <div class="actions"><button class="primary">Produce</button><a class="button" href="${path}">Cancel</a></div>
+      <div class="actions"><button class="primary">Produce</button><a class="button" href="${page.link(path)}">Cancel</a></div>
     `)
   </section>
 `)

@@ -2,10 +2,12 @@
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.MessageBrowserQuery
 @import io.castellan.server.console.messages.MessageBrowserQuery.Start
+@import io.castellan.server.console.web.WebConsoleTemplateContext
+@param WebConsoleTemplateContext page
 @param String path
 @param MessageBrowserQuery input
 @param int partitions
-<form class="card padded message-selection" method="get" action="${path}" role="search">
+<form class="card padded message-selection" method="get" action="${page.link(path)}" role="search">
   <div class="form inline">
     <label>Read from
       <select name="from">

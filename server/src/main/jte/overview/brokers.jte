@@ -2,9 +2,11 @@
 @import io.castellan.server.console.common.WebConsoleUrlBuilder
 @import io.castellan.server.console.health.BrokerHealth
 @import io.castellan.server.console.overview.KafkaClusterSummary
+@import io.castellan.server.console.web.WebConsoleTemplateContext
+@param WebConsoleTemplateContext page
 @param KafkaClusterSummary kafka
 <section class="card brokers" aria-labelledby="brokers-title">
-  <div class="toolbar"><h2 id="brokers-title">Brokers</h2><a href="/brokers" aria-label="Broker details">Details</a></div>
+  <div class="toolbar"><h2 id="brokers-title">Brokers</h2><a href="${page.link("/brokers")}" aria-label="Broker details">Details</a></div>
   <div class="table-scroll" tabindex="0">
     <table>
       <thead>
@@ -17,7 +19,7 @@
       @for(BrokerHealth broker : kafka.brokers())
         <tr>
           <th scope="row">
-            <a href="${WebConsoleUrlBuilder.path("brokers", broker.id())}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
+            <a href="${page.link(WebConsoleUrlBuilder.path("brokers", broker.id()))}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
             @if(Integer.valueOf(broker.id()).equals(kafka.controllerId()))<span class="badge accent">Controller</span>@endif
           </th>
           <td>

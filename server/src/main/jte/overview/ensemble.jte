@@ -1,12 +1,14 @@
 @import io.castellan.server.console.client.EnsembleMember.Role
 @import io.castellan.server.console.health.EnsembleHealth
+@import io.castellan.server.console.web.WebConsoleTemplateContext
+@param WebConsoleTemplateContext page
 @param EnsembleHealth ensemble
 !{boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;}
 !{boolean hasIds = ensemble.members().stream().anyMatch(member -> member.id() != null);}
 <section class="card ensemble" aria-labelledby="ensemble-title">
   <div class="toolbar">
     <h2 id="ensemble-title">${isZooKeeper ? "ZooKeeper ensemble" : "Metadata quorum"}</h2>
-    @if(isZooKeeper)<a href="/zookeeper/ensemble" aria-label="Ensemble details">Details</a>@endif
+    @if(isZooKeeper)<a href="${page.link("/zookeeper/ensemble")}" aria-label="Ensemble details">Details</a>@endif
   </div>
   @if(ensemble.members().isEmpty())
     <div class="empty"><p>Only a leader can list the voters, and there is none.</p></div>

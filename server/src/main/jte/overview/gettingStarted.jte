@@ -28,7 +28,7 @@
         <pre>bin/kafka-console-consumer.sh --bootstrap-server ${server} --topic demo --from-beginning</pre>
       </li>
     </ol>
-    @if(!page.isReadOnly())<div class="actions"><a class="button primary" href="/new-topic">Create topic</a><span class="muted">You can also do all three in this console.</span></div>@endif
+    @if(!page.isReadOnly())<div class="actions"><a class="button primary" href="${page.link("/new-topic")}">Create topic</a><span class="muted">You can also do all three in this console.</span></div>@endif
   @else
     <h2 id="getting-started-title">You cannot see any topics</h2>
     <p class="muted">Either there are none, or no ACL lets you describe them. An administrator can grant Describe on topics, on groups and on the cluster.</p>

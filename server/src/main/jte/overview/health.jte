@@ -2,6 +2,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.health.ClusterProblem
 @import io.castellan.server.console.overview.ClusterOverview
+@import io.castellan.server.console.web.WebConsoleTemplateContext
+@param WebConsoleTemplateContext page
 @param ClusterOverview overview
 !{String tone = switch (overview.status()) { case HEALTHY -> "ok"; case WARNING -> "warning"; case CRITICAL -> "error"; case UNKNOWN -> "accent"; };}
 <section class="card health" aria-labelledby="headline">
@@ -24,7 +26,7 @@
             <p class="muted">${problem.impact()}</p>
             @if(!problem.affected().isEmpty())
               <div class="affected">
-                @for(var link : problem.affected())<a href="${link.path()}">${link.name()}</a>@endfor
+                @for(var link : problem.affected())<a href="${page.link(link.path())}">${link.name()}</a>@endfor
                 @if(problem.moreAffected() > 0)<span class="muted">and ${number(problem.moreAffected())} more</span>@endif
               </div>
             @endif

@@ -11,7 +11,7 @@
       <h1>Overview</h1>
       @if(kafka != null && kafka.clusterId() != null)<p class="muted wrap">Cluster <span class="mono">${kafka.clusterId()}</span></p>@endif
     </header>
-    @template.overview.health(model)
+    @template.overview.health(page = page, overview = model)
     @if(kafka != null)
       <dl class="stats">
         @template.components.stat(label = "Brokers up", value = kafka.brokersUp().size() + " of " + kafka.brokers().size(), detail = kafka.controllerId() == null ? "controller not known" : "controller is node " + kafka.controllerId())
@@ -27,8 +27,8 @@
     @endif
     @if(kafka != null || model.ensemble() != null)
       <div class="servers">
-        @if(kafka != null)@template.overview.brokers(kafka)@endif
-        @if(model.ensemble() != null)@template.overview.ensemble(model.ensemble())@endif
+        @if(kafka != null)@template.overview.brokers(page = page, kafka = kafka)@endif
+        @if(model.ensemble() != null)@template.overview.ensemble(page = page, ensemble = model.ensemble())@endif
       </div>
     @endif
     @if(model.alerts() != null)@template.overview.alerts(model.alerts())@endif
@@ -44,12 +44,12 @@
   @if(model.hasHistory())
     @template.components.chartPanel(page = page, content = @`
       @if(model.mayDescribeCluster())
-        @template.components.chart(title = "Records in", metric = "records_in")
-        @template.components.chart(title = "Lag by group", metric = "lag")
-        @template.components.chart(title = "Bytes in", metric = "bytes_in")
-        @template.components.chart(title = "Unhealthy partitions", metric = "unhealthy_partitions")
+        @template.components.chart(page = page, title = "Records in", metric = "records_in")
+        @template.components.chart(page = page, title = "Lag by group", metric = "lag")
+        @template.components.chart(page = page, title = "Bytes in", metric = "bytes_in")
+        @template.components.chart(page = page, title = "Unhealthy partitions", metric = "unhealthy_partitions")
       @else
-        @template.components.chart(title = "Lag by group", metric = "lag")
+        @template.components.chart(page = page, title = "Lag by group", metric = "lag")
       @endif
     `)
   @endif

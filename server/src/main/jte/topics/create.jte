@@ -4,7 +4,7 @@
 @param WebConsoleTemplateContext page
 @param TopicConsoleRoutes.NewTopicForm model
 @template.layout(page = page, title = "Create topic", content = @`
-  <header class="page-header"><div><a class="breadcrumb" href="/topics">Topics</a><h1>Create topic</h1></div></header>
+  <header class="page-header"><div><a class="breadcrumb" href="${page.link("/topics")}">Topics</a><h1>Create topic</h1></div></header>
   <section class="card padded narrow">
     @if(page.isReadOnly())<p>The console is read-only.</p>@endif
     @template.components.actionForm(page = page, action = "/topics", content = @`
@@ -18,7 +18,7 @@
       </div>
       <label>Config <textarea name="configs" class="mono" rows="4" placeholder="retention.ms=604800000"></textarea>
         <small>Optional. One key=value on each line.</small></label>
-      <div class="actions"><button class="primary">Create topic</button><a class="button" href="/topics">Cancel</a></div>
+      <div class="actions"><button class="primary">Create topic</button><a class="button" href="${page.link("/topics")}">Cancel</a></div>
     `)
   </section>
 `)

@@ -9,7 +9,7 @@
 @template.layout(page = page, title = "Topics", content = @`
   <header class="page-header">
     <div><h1>Topics</h1><p class="muted">${count(model.topics().total(), "topic")}</p></div>
-    @if(!page.isReadOnly())<a class="button primary" href="/new-topic">Create topic</a>@endif
+    @if(!page.isReadOnly())<a class="button primary" href="${page.link("/new-topic")}">Create topic</a>@endif
   </header>
   @template.components.warnings(model.warnings())
   <section class="card">
@@ -44,7 +44,7 @@
           <tbody>
           @for(var topic : model.topics().items())
             <tr>
-              <th scope="row" class="wrap"><a href="${WebConsoleUrlBuilder.path("topics", topic.name())}">${topic.name()}</a>@if(topic.internal()) <span class="badge">Internal</span>@endif</th>
+              <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", topic.name()))}">${topic.name()}</a>@if(topic.internal()) <span class="badge">Internal</span>@endif</th>
               <td>@template.components.partitionHealth(topic.health())</td>
               <td class="numeric">${number(topic.partitions())}</td>
               <td class="numeric">${topic.replicationFactor()}</td>

@@ -8,7 +8,7 @@
 @param Content content
 @template.layout(page = page, title = topic, content = @`
   <header class="page-header">
-    <div><a class="breadcrumb" href="/topics">Topics</a><h1>${topic}</h1></div>
+    <div><a class="breadcrumb" href="${page.link("/topics")}">Topics</a><h1>${topic}</h1></div>
     @if(InternalTopics.contains(topic))
       <span class="badge">Internal</span>
     @else

@@ -6,7 +6,7 @@
 @param ZnodeDetails.Selection input
 @param ZnodeDetails znode
 <section class="card" aria-label="Children">
-  <form class="toolbar" role="search" action="/zookeeper">
+  <form class="toolbar" role="search" action="${page.link("/zookeeper")}">
     <h2>Children <small>${number(znode.stat().numChildren())}</small></h2>
     <input type="hidden" name="path" value="${znode.path()}">
     @if(input.descending())<input type="hidden" name="descending" value="true">@endif
@@ -22,7 +22,7 @@
       <table>
         <thead>
         <tr>
-          <th scope="col" aria-sort="${input.descending() ? "descending" : "ascending"}"><a href="${page.urlWith("descending", input.descending() ? null : "true")}">Name</a></th>
+          <th scope="col" aria-sort="${input.descending() ? "descending" : "ascending"}"><a href="${page.link(page.urlWith("descending", input.descending() ? null : "true"))}">Name</a></th>
           <th scope="col" class="numeric">Children</th><th scope="col" class="numeric">Data</th><th scope="col">Modified</th>
         </tr>
         </thead>
@@ -30,7 +30,7 @@
         @for(var child : znode.children().items())
           <tr>
             <th scope="row" class="wrap">
-              <a href="${ZnodePage.url(child.path())}">${child.name()}</a>
+              <a href="${page.link(ZnodePage.url(child.path()))}">${child.name()}</a>
               @if(child.stat() == null)<span class="badge">No access</span>
               @elseif(child.stat().ephemeralOwner() != null)<span class="badge accent">Ephemeral</span>@endif
             </th>

@@ -7,7 +7,7 @@
 @param ZooKeeperConsoleRoutes.ZnodePath input
 @param ZooKeeperConsoleRoutes.Identity model
 @template.layout(page = page, title = "Create znode", content = @`
-  <header class="page-header"><div><a class="breadcrumb" href="${ZnodePage.url(input.path())}">ZooKeeper</a><h1>Create znode</h1></div></header>
+  <header class="page-header"><div><a class="breadcrumb" href="${page.link(ZnodePage.url(input.path()))}">ZooKeeper</a><h1>Create znode</h1></div></header>
   <section class="card padded narrow">
     @if(page.isReadOnly())<p>The console is read-only.</p>@endif
     @template.components.actionForm(page = page, action = "/zookeeper/znodes", content = @`
@@ -19,7 +19,7 @@
       <div class="actions">@template.zookeeper.encodingField(ZnodeDataEncoding.TEXT_LF)</div>
       @template.zookeeper.aclField("world:anyone:cdrwa")
       @if(model.principal() != null)<p class="muted">You are ${model.principal()}. A znode does not inherit its parent's ACL.</p>@endif
-      <div class="actions"><button class="primary">Create znode</button><a class="button" href="${ZnodePage.url(input.path())}">Cancel</a></div>
+      <div class="actions"><button class="primary">Create znode</button><a class="button" href="${page.link(ZnodePage.url(input.path()))}">Cancel</a></div>
     `)
   </section>
 `)

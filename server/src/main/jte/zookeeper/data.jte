@@ -15,13 +15,13 @@
     @if(!isEmpty)
       <nav class="formats" aria-label="Format">
         @for(var option : view.available())
-          <a href="${page.urlWith("format", option.name().toLowerCase(Locale.ROOT))}" aria-current="${option == view.format() ? "true" : null}">${option.label()}</a>
+          <a href="${page.link(page.urlWith("format", option.name().toLowerCase(Locale.ROOT)))}" aria-current="${option == view.format() ? "true" : null}">${option.label()}</a>
         @endfor
       </nav>
     @endif
     @if(!znode.data().masked())
-      @if(!isEmpty)<a class="button small" href="${WebConsoleUrlBuilder.withParameter("/zookeeper/data", "path", znode.path())}">Download</a>@endif
-      @if(!page.isReadOnly())<a class="button small" href="${WebConsoleUrlBuilder.withParameter("/zookeeper/edit", "path", znode.path())}">Edit data</a>@endif
+      @if(!isEmpty)<a class="button small" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/data", "path", znode.path()))}">Download</a>@endif
+      @if(!page.isReadOnly())<a class="button small" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/edit", "path", znode.path()))}">Edit data</a>@endif
     @endif
   </div>
   <div class="stack znode-body">

@@ -23,7 +23,7 @@
             <span class="muted">none yet</span>
           @else
             <div class="mono">${row.session()}</div>
-            <small><a href="${WebConsoleUrlBuilder.withParameter("/zookeeper/ephemerals", "search", row.session())}">Ephemerals</a> · <a href="${WebConsoleUrlBuilder.withParameter("/zookeeper/watches", "search", row.session())}">Watches</a></small>
+            <small><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/ephemerals", "search", row.session()))}">Ephemerals</a> · <a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/watches", "search", row.session()))}">Watches</a></small>
           @endif
         </th>
         <td><div>${row.client()}</div><small>to ${row.server()}</small></td>

@@ -21,8 +21,8 @@
     <tbody>
     @for(var row : model.watches().items())
       <tr>
-        <th scope="row" class="wrap"><a href="${ZnodePage.url(row.path())}">${row.path()}</a></th>
-        <td class="mono"><a href="${WebConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session())}">${row.session()}</a></td>
+        <th scope="row" class="wrap"><a href="${page.link(ZnodePage.url(row.path()))}">${row.path()}</a></th>
+        <td class="mono"><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session()))}">${row.session()}</a></td>
         <td>${row.server()}</td>
       </tr>
     @endfor

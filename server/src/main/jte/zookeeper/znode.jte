@@ -11,20 +11,20 @@
   <div class="page-header znode-header">
     <nav class="znode-path" aria-label="Path">
       @for(String ancestor : model.ancestors())
-        <a href="${ZnodePage.url(ancestor)}">${ancestor.equals("/") ? "root" : ZnodePaths.name(ancestor)}</a>
+        <a href="${page.link(ZnodePage.url(ancestor))}">${ancestor.equals("/") ? "root" : ZnodePaths.name(ancestor)}</a>
       @endfor
       <h2 aria-current="page">${model.path().equals("/") ? "root" : ZnodePaths.name(model.path())}</h2>
       @if(znode != null && znode.stat().ephemeralOwner() != null)<span class="badge accent">Ephemeral</span>@endif
       @if(model.belongsToKafka())<span class="badge warning">Kafka metadata</span>@endif
     </nav>
     <div class="actions">
-      <form class="form inline" action="/zookeeper">
+      <form class="form inline" action="${page.link("/zookeeper")}">
         <input name="path" class="mono" value="${model.path()}" aria-label="Go to path" autocomplete="off" spellcheck="false">
         <button>Go</button>
       </form>
       @if(znode != null && !page.isReadOnly())
         @if(znode.stat().ephemeralOwner() == null)
-          <a class="button primary" href="${WebConsoleUrlBuilder.withParameter("/zookeeper/new", "path", model.path())}">Create child</a>
+          <a class="button primary" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/new", "path", model.path()))}">Create child</a>
         @endif
         @if(model.isDeletable())
           @template.components.actionForm(page = page, action = "/zookeeper/znodes", method = "DELETE", cssClass = "form inline", content = @`
@@ -43,7 +43,7 @@
       <p role="alert">${model.problem()}</p>
       @if(model.denied())
         @if(model.principal() != null)<p>You are using ${model.principal()}. ZooKeeper does not report a wrong digest password.</p>@endif
-        <div class="actions"><a class="button primary" href="${WebConsoleUrlBuilder.withParameter("/zookeeper/credentials", "path", model.path())}">Enter ZooKeeper credentials</a></div>
+        <div class="actions"><a class="button primary" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/credentials", "path", model.path()))}">Enter ZooKeeper credentials</a></div>
       @endif
     </section>
   @else
@@ -61,7 +61,7 @@
         @endif
       </div>
       <div class="stack">
-        @template.zookeeper.stat(znode.stat())
+        @template.zookeeper.stat(page = page, stat = znode.stat())
         @template.zookeeper.acl(page = page, znode = znode, principal = model.principal())
       </div>
     </div>

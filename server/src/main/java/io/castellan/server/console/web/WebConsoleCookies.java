@@ -26,7 +26,8 @@ final class WebConsoleCookies {
 
   private String attributes(WebConsoleRequest request) {
     boolean secure = servesTls || request.isFromTlsTerminatingProxy();
-    return "; Path=/; HttpOnly; SameSite=Lax" + (secure ? "; Secure" : "");
+    String path = request.prefix().isEmpty() ? "/" : request.prefix();
+    return "; Path=" + path + "; HttpOnly; SameSite=Lax" + (secure ? "; Secure" : "");
   }
 
   @Nullable String sessionId(WebConsoleRequest request) {

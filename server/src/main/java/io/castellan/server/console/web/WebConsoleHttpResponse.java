@@ -34,6 +34,7 @@ final class WebConsoleHttpResponse {
     headers.put("X-Content-Type-Options", "nosniff");
     headers.put("Referrer-Policy", "same-origin");
     headers.put("Cache-Control", "no-store");
+    headers.put("Vary", PathPrefix.HEADER);
   }
 
   static WebConsoleHttpResponse html(int status, String html) {
@@ -52,7 +53,8 @@ final class WebConsoleHttpResponse {
    * Redirects the browser to another page. An htmx request gets the HX-Redirect header, because
    * htmx would load the target of an ordinary redirect into a part of the current page.
    */
-  static WebConsoleHttpResponse redirect(WebConsoleRequest request, String url) {
+  static WebConsoleHttpResponse redirect(WebConsoleRequest request, String path) {
+    String url = request.prefix() + path;
     return request.isFromHtmx()
         ? html(200, "").header("HX-Redirect", url)
         : html(303, "").header("Location", url);

@@ -66,9 +66,14 @@ final class WebConsoleLoginPages {
 
   /**
    * Returns the URL to redirect to after login. Only a path on this console is accepted, so that a
-   * crafted link cannot redirect the user to another site.
+   * crafted link cannot redirect the user to another site, or to another application behind the
+   * same proxy.
    */
   private static String localUrl(@Nullable String url) {
-    return url != null && url.matches("/(?![/\\\\])[!-~]*") ? url : "/";
+    return url != null
+            && url.matches("/(?![/\\\\])[!-~]*")
+            && !PathPrefix.hasDotSegment(url.split("[?#]", 2)[0])
+        ? url
+        : "/";
   }
 }

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** An HTTP request to the console, with its complete body. Immutable. */
@@ -25,14 +26,21 @@ final class WebConsoleRequest {
 
   private final HttpRequestAndResponder http;
   private final String body;
+  private final String prefix;
 
   WebConsoleRequest(HttpRequestAndResponder http, byte[] body) {
     this.http = http;
     this.body = new String(body, StandardCharsets.UTF_8);
+    this.prefix = Objects.requireNonNullElse(PathPrefix.parse(http.header(PathPrefix.HEADER)), "");
   }
 
   HttpRequestAndResponder http() {
     return http;
+  }
+
+  /** Returns the path under which the browser sees the console; empty without a proxy's prefix. */
+  String prefix() {
+    return prefix;
   }
 
   /** Returns the request's URL path, without percent-decoding it. */

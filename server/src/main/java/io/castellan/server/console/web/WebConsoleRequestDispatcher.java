@@ -63,6 +63,7 @@ public final class WebConsoleRequestDispatcher {
     WebConsoleHttpResponse response;
     try {
       originCheck.checkHeaders(request);
+      PathPrefix.check(request);
       session = session(request);
       response = dispatch(request, session);
     } catch (RuntimeException e) {
@@ -127,7 +128,7 @@ public final class WebConsoleRequestDispatcher {
       return loginPages.logOut(request, session);
     }
     if (request.isRead() && path.equals(WebConsoleRequest.API_PREFIX + "/openapi.json")) {
-      return WebConsoleHttpResponse.json(200, OpenApiDocument.of(routes));
+      return WebConsoleHttpResponse.json(200, OpenApiDocument.of(routes, request.prefix()));
     }
     checkHostAcls(request, session);
     WebConsoleRouter.Match match =

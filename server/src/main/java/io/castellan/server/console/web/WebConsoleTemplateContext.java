@@ -107,8 +107,16 @@ public final class WebConsoleTemplateContext {
     return WebConsoleUrlBuilder.withParameter(url, name, value);
   }
 
-  /** Returns the URL of a file in the console's {@code static} directory. */
+  /**
+   * Returns the address at which the browser reaches a path of the console. Every URL attribute of
+   * a template goes through this method; all other paths are without the proxy's prefix.
+   */
+  public String link(String path) {
+    return request.prefix() + path;
+  }
+
+  /** Returns the address of a file in the console's {@code static} directory. */
   public String asset(String name) {
-    return StaticAssets.PREFIX + name;
+    return link(StaticAssets.PREFIX + name);
   }
 }
