@@ -11,7 +11,7 @@
 <script src="${page.asset("history.js")}" defer></script>
 <section class="stack" aria-label="${title}">
   <div class="chart-toolbar">
-    <h2>${title}</h2>
+    <h2>${title} <small>Times in UTC</small></h2>
     <div class="chart-ranges" role="group" aria-label="Time range">
       @for(String range : List.of("1 h", "6 h", "24 h", "7 d", "15 d"))
         <button type="button" data-chart-range="${range.replace(" ", "")}" aria-pressed="false">${range}</button>

@@ -20,17 +20,18 @@
    * @property {{x: {min: number, max: number}}} scales
    */
 
-  /** @type {new (options: object, data: (number | null)[][], parent: HTMLElement) => Plot} */
+  /** @type {{new (options: object, data: (number | null)[][], parent: HTMLElement): Plot, tzDate: (date: Date, zone: string) => Date}} */
   const UPlot = Reflect.get(window, "uPlot");
   const HEIGHT = 170;
+  const timeZone = "UTC"; // As on every other page, so that a spike leads to its records.
   const DAY_MS = 86_400_000;
   const SUFFIXES = { RECORDS_PER_SECOND: " records/s", BYTES_PER_SECOND: "/s", BYTES: "", RECORDS: " records", COUNT: "" };
   const BYTE_UNITS = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
   const exact = new Intl.NumberFormat("en", { maximumFractionDigits: 2 });
   const compact = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
-  const clock = new Intl.DateTimeFormat("en", { timeStyle: "short", hourCycle: "h23" });
-  const clockWithSeconds = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23" });
-  const day = new Intl.DateTimeFormat("en", { month: "short", day: "numeric" });
+  const clock = new Intl.DateTimeFormat("en", { timeStyle: "short", hourCycle: "h23", timeZone });
+  const clockWithSeconds = new Intl.DateTimeFormat("en", { timeStyle: "medium", hourCycle: "h23", timeZone });
+  const day = new Intl.DateTimeFormat("en", { month: "short", day: "numeric", timeZone });
 
   /** @param {number} bytes */
   function formatBytes(bytes) {
@@ -230,7 +231,7 @@
         };
       });
       /** @type {(plot: Plot, time: number | null) => string} */
-      const timeValue = (_, time) => (time === null ? "" : `${day.format(time)}, ${clockWithSeconds.format(time)}`);
+      const timeValue = (_, time) => (time === null ? "" : `${day.format(time)}, ${clockWithSeconds.format(time)} ${timeZone}`);
       /** @type {(plot: Plot, ticks: number[], axis: number, space: number, step: number) => string[]} */
       const timeTicks = (_plot, ticks, _axis, _space, step) => formatTimeTicks(ticks, step);
       /** @type {(plot: Plot, ticks: number[]) => string[]} */
@@ -240,6 +241,7 @@
       return {
         ...this.size(),
         ms: 1,
+        tzDate: (/** @type {number} */ time) => UPlot.tzDate(new Date(time), timeZone),
         padding: [10, 12, 0, 0],
         cursor: { y: false },
         legend: { markers: { width: 0, fill: (/** @type {Plot} */ _, /** @type {number} */ i) => color(`--line-${i}`) } },
