@@ -32,6 +32,6 @@
         @template.components.pager(page = page, list = model.clients())
       </section>
     `)
-    <p class="muted">Clients report their own name and version. A version that starts with ~ is inferred from the first request of a client that reports none. The counts include this console and other brokers. Castellan brokers report no software to each other, so they appear as unknown, with an old version.</p>
+    <p class="muted">Clients report their own name and version. Those that do not, such as KafkaJS and Castellan's brokers, appear as unknown. The counts include this console and other brokers.</p>
   @endif
 `)

@@ -20,7 +20,7 @@
         @for(var member : ensemble.members())
           <tr>
             @if(hasIds)<th scope="row">${member.id() == null ? "–" : member.id().toString()}</th>@endif
-            <td><span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "error"}" title="${member.failure()}">${member.role() == Role.UNKNOWN ? "down" : member.role().label()}</span></td>
+            <td><span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "error"}" title="${member.failure()}">${member.role() == Role.UNKNOWN ? "no contact" : member.role().label()}</span></td>
             <td class="mono">${member.address() == null ? "–" : member.address()}</td>
           </tr>
         @endfor

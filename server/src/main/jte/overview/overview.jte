@@ -18,7 +18,7 @@
         @template.components.stat(label = "Topics", value = number(kafka.topics()), detail = kafka.internalTopics() == 0 ? "none internal" : "and " + kafka.internalTopics() + " internal")
         @template.components.stat(label = "Partitions", value = number(kafka.partitions()), detail = kafka.partitionState())
         !{var throughput = kafka.throughput();}
-        @template.components.stat(label = "Records in", value = throughput == null ? "–" : number(Math.round(throughput.recordsPerSecond())) + "/s", detail = throughput == null || throughput.bytesPerSecond() == null ? null : bytes(Math.round(throughput.bytesPerSecond())) + "/s")
+        @template.components.stat(label = "Records in", value = throughput == null ? "–" : number(Math.round(throughput.recordsPerSecond())) + "/s", detail = throughput == null || throughput.bytesPerSecond() == null ? null : "≈ " + bytes(Math.round(throughput.bytesPerSecond())) + "/s")
         @template.components.stat(label = "Lag", value = number(kafka.totalLag()), detail = kafka.groups() == null ? null : "records, in " + count(kafka.groups(), "group"))
       </dl>
       @if(kafka.topics() == 0 && !kafka.brokersUp().isEmpty())
@@ -46,7 +46,7 @@
       @if(model.mayDescribeCluster())
         @template.components.chart(page = page, title = "Records in", metric = "records_in")
         @template.components.chart(page = page, title = "Lag by group", metric = "lag")
-        @template.components.chart(page = page, title = "Bytes in", metric = "bytes_in")
+        @template.components.chart(page = page, title = "Bytes in (estimated)", metric = "bytes_in")
         @template.components.chart(page = page, title = "Unhealthy partitions", metric = "unhealthy_partitions")
       @else
         @template.components.chart(page = page, title = "Lag by group", metric = "lag")

@@ -10,7 +10,7 @@
     <dl class="stats">
       <div><dt>Replication</dt><dd>@template.components.partitionHealth(model.health())</dd></div>
       @template.components.stat(label = "Partitions", value = number(model.partitions().total()))
-      @template.components.stat(label = "Records", value = number(model.records()))
+      @template.components.stat(label = "Records", value = number(model.records()), detail = "At most; counted by offsets")
       @template.components.stat(label = "Size of one replica", value = bytes(model.sizeBytes()))
     </dl>
     <section class="card">

@@ -37,7 +37,7 @@
             @template.components.sortHeader(page = page, label = "Replication", key = SortKey.HEALTH, active = input.sort() == SortKey.HEALTH)
             @template.components.sortHeader(page = page, label = "Partitions", key = SortKey.PARTITIONS, active = input.sort() == SortKey.PARTITIONS, numeric = true)
             <th scope="col" class="numeric">Replicas</th>
-            <th scope="col" class="numeric">Records</th>
+            <th scope="col" class="numeric" title="Counted by offsets. Compaction and transactions leave fewer records.">Records (at most)</th>
             @template.components.sortHeader(page = page, label = "Size", key = SortKey.SIZE, active = input.sort() == SortKey.SIZE, numeric = true)
           </tr>
           </thead>

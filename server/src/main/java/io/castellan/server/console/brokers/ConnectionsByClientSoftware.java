@@ -9,6 +9,7 @@ import io.castellan.server.console.web.WebConsoleSession;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,10 +38,17 @@ public record ConnectionsByClientSoftware(
   public record ClientSoftware(
       String listener,
       String name,
-      @OpenApiDescription(
-              "A version that starts with ~ is inferred from the client's first request")
-          String version,
+      @OpenApiDescription("Like the name, unknown unless the client reports it") String version,
       int connections) {}
+
+  /**
+   * Returns a row's listener, name and version. Brokers of earlier releases mark a guess with ~.
+   */
+  private static List<String> identity(String[] row) {
+    return row[2].startsWith("~")
+        ? List.of(row[0], "unknown", "unknown")
+        : List.of(row[0], row[1], row[2]);
+  }
 
   static ConnectionsByClientSoftware fetch(WebConsoleSession session, ClientSelection input) {
     if (!session.clusterPermissions().describe()) {
@@ -62,12 +70,25 @@ public record ConnectionsByClientSoftware(
         Objects.requireNonNullElse(table, "")
             .lines()
             .map(line -> line.split(",", -1))
-            .map(row -> new ClientSoftware(row[0], row[1], row[2], Integer.parseInt(row[3])))
+            .collect(
+                Collectors.groupingBy(
+                    ConnectionsByClientSoftware::identity,
+                    Collectors.summingInt(row -> Integer.parseInt(row[3]))))
+            .entrySet()
+            .stream()
+            .map(
+                row ->
+                    new ClientSoftware(
+                        row.getKey().get(0),
+                        row.getKey().get(1),
+                        row.getKey().get(2),
+                        row.getValue()))
             .sorted(
                 Comparator.comparingInt(ClientSoftware::connections)
                     .reversed()
                     .thenComparing(ClientSoftware::name)
-                    .thenComparing(ClientSoftware::version))
+                    .thenComparing(ClientSoftware::version)
+                    .thenComparing(ClientSoftware::listener))
             .toList();
     return new ConnectionsByClientSoftware(
         table != null,

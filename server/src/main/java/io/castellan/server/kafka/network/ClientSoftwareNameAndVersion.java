@@ -1,42 +1,30 @@
 package io.castellan.server.kafka.network;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.message.ApiVersions;
-import java.util.Locale;
-import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The client's software name and version, as reported (KIP-511) or as guessed from its first
- * request.
+ * The software name and version that a client reports (KIP-511). Nothing else identifies a library:
+ * many send the same requests, and users choose the client ID.
  *
  * @param name such as {@code apache-kafka-java}
- * @param version such as {@code 3.4.1}; a guess starts with {@code ~}
+ * @param version such as {@code 3.4.1}
  */
 public record ClientSoftwareNameAndVersion(String name, String version) {
   /** Matches a valid software name or version. */
   public static final Pattern VALID_NAME_PATTERN =
       Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
 
-  private static final String JAVA = "apache-kafka-java";
-  private static final String UNKNOWN_NAME = "unknown";
-
-  /**
-   * The placeholder for a client whose software is not known yet, because its first request has not
-   * been read.
-   */
+  /** A client that has not reported its software, named as in Apache Kafka. */
   public static final ClientSoftwareNameAndVersion UNKNOWN =
-      new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "");
+      new ClientSoftwareNameAndVersion("unknown", "unknown");
 
   private static final int MAX_LENGTH = 64;
   private static final int FIRST_VERSION_WITH_SOFTWARE_NAME = 3;
 
-  /** Matches the default client ID of kafka-python. */
-  private static final Pattern KAFKA_PYTHON = Pattern.compile("kafka-python-(\\d[\\d.]{0,31}+).*");
-
   /**
-   * Identifies the client software from a request.
+   * Returns the software that a request reports.
    *
    * @param request the request body, which is inspected only for ApiVersions
    */
@@ -48,36 +36,10 @@ public record ClientSoftwareNameAndVersion(String name, String version) {
       return new ClientSoftwareNameAndVersion(
           apiVersions.clientSoftwareName(), apiVersions.clientSoftwareVersion());
     }
-    return guess(header);
+    return UNKNOWN;
   }
 
   private static boolean isValid(String text) {
     return text.length() <= MAX_LENGTH && VALID_NAME_PATTERN.matcher(text).matches();
-  }
-
-  private static ClientSoftwareNameAndVersion guess(RequestHeader header) {
-    String clientId = header.clientId() == null ? "" : header.clientId();
-    String lower = clientId.toLowerCase(Locale.ROOT);
-    Matcher python = KAFKA_PYTHON.matcher(lower);
-    if (python.matches()) {
-      return new ClientSoftwareNameAndVersion("kafka-python", "~" + python.group(1));
-    }
-    for (String library : new String[] {"rdkafka", "sarama", "kafkajs", "kafka-node", "franz-go"}) {
-      if (lower.startsWith(library)) {
-        return new ClientSoftwareNameAndVersion(
-            library.equals("rdkafka") ? "librdkafka" : library, "~");
-      }
-    }
-    if (header.apiKey() != ApiKey.API_VERSIONS) {
-      // Clients from Kafka 0.10 onwards send ApiVersions as their first request. This client did
-      // not, so it is presumably older.
-      return new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "~before-0.10");
-    }
-    return switch (header.apiVersion()) {
-      case 1 -> new ClientSoftwareNameAndVersion(JAVA, "~0.11-1.1");
-      case 2 -> new ClientSoftwareNameAndVersion(JAVA, "~2.0-2.3");
-      // The client library cannot be identified, because many libraries send ApiVersions version 0.
-      default -> new ClientSoftwareNameAndVersion(UNKNOWN_NAME, "~0.10");
-    };
   }
 }

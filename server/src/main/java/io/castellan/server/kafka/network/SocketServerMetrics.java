@@ -143,7 +143,7 @@ public final class SocketServerMetrics {
         "",
         p -> p.authenticationFailures.sum());
 
-    String help = "Open connections by client software; a version that starts with ~ is a guess";
+    String help = "Open connections by client software, as the clients report it";
     registry
         .forEach(
             connections::entrySet,

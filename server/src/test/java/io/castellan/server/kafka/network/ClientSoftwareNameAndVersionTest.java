@@ -9,6 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ClientSoftwareNameAndVersionTest {
+  private static final ClientSoftwareNameAndVersion UNKNOWN =
+      new ClientSoftwareNameAndVersion("unknown", "unknown");
+
   @Test
   void usesReportedSoftwareNameAndVersion() {
     assertEquals(
@@ -17,29 +20,18 @@ class ClientSoftwareNameAndVersionTest {
   }
 
   @Test
-  void guessesClientLibraryFromFirstRequestWhenClientDoesNotReportIt() {
-    assertEquals(
-        new ClientSoftwareNameAndVersion("apache-kafka-java", "~2.0-2.3"),
-        of(ApiKey.API_VERSIONS, 2, "producer-1", "", ""));
-    assertEquals(
-        new ClientSoftwareNameAndVersion("librdkafka", "~"),
-        of(ApiKey.API_VERSIONS, 0, "rdkafka", "", ""));
-    assertEquals(
-        new ClientSoftwareNameAndVersion("kafka-python", "~2.0.2"),
-        of(ApiKey.API_VERSIONS, 0, "kafka-python-2.0.2", "", ""));
-    assertEquals(
-        new ClientSoftwareNameAndVersion("unknown", "~before-0.10"),
-        of(ApiKey.METADATA, 0, null, "", ""));
+  void clientThatReportsNothingIsUnknown() {
+    for (int version = 0; version < 3; version++) {
+      assertEquals(UNKNOWN, of(ApiKey.API_VERSIONS, version, "my-app", "", ""));
+    }
+    assertEquals(UNKNOWN, of(ApiKey.API_VERSIONS, 0, "rdkafka", "", ""));
+    assertEquals(UNKNOWN, of(ApiKey.METADATA, 0, null, "", ""));
   }
 
   @Test
   void ignoresInvalidSoftwareNames() {
-    assertEquals(
-        new ClientSoftwareNameAndVersion("unknown", "~0.10"),
-        of(ApiKey.API_VERSIONS, 3, "x", "evil\"name", "1"));
-    assertEquals(
-        new ClientSoftwareNameAndVersion("unknown", "~0.10"),
-        of(ApiKey.API_VERSIONS, 3, "x", "a".repeat(1000), "1"));
+    assertEquals(UNKNOWN, of(ApiKey.API_VERSIONS, 3, "x", "evil\"name", "1"));
+    assertEquals(UNKNOWN, of(ApiKey.API_VERSIONS, 3, "x", "a".repeat(1000), "1"));
   }
 
   private static ClientSoftwareNameAndVersion of(
@@ -47,12 +39,5 @@ class ClientSoftwareNameAndVersionTest {
     return ClientSoftwareNameAndVersion.of(
         new RequestHeader(api, (short) version, 1, clientId),
         new ApiVersions.Request(name, softwareVersion, null, -1));
-  }
-
-  @Test
-  void truncatesOverlongLibraryVersionParsedFromClientId() {
-    RequestHeader header =
-        new RequestHeader(ApiKey.METADATA, (short) 0, 1, "kafka-python-" + "1".repeat(30_000));
-    assertEquals("~" + "1".repeat(32), ClientSoftwareNameAndVersion.of(header, header).version());
   }
 }
