@@ -59,6 +59,7 @@ import io.castellan.server.zk.txn.ZkTxnPreparerConfig;
 import io.castellan.server.zk.zab.CommittedProposalCache;
 import io.castellan.server.zk.zab.ZkStandaloneRole;
 import io.castellan.zk.protocol.jute.JuteLimits;
+import io.castellan.zk.protocol.net.FourLetterWord;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
@@ -123,6 +124,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private @Nullable ZkAuditLogger audit;
   private @Nullable ZkWritePipeline writePipeline;
   private @Nullable StateMeter meter;
+  private @Nullable FourLetterCommands commands;
 
   /**
    * The state recovered from the data directories at startup.
@@ -611,7 +613,8 @@ public final class ZooKeeperServer implements AutoCloseable {
             limits.sessionlessTimeoutMs(),
             config.tls().isServed(),
             config.tls().maxHandshakes());
-    fourLetterWordResponder.setCommands(new FourLetterCommands(admin, config.fourLetterWords()));
+    commands = new FourLetterCommands(admin, config.fourLetterWords());
+    fourLetterWordResponder.setCommands(commands);
     ZkClientPortListener listener = boundListener();
 
     listener.serve(serverContext);
@@ -690,6 +693,13 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZkWritePipeline ensemble = startedPipeline();
     return CompletableFuture.supplyAsync(
         () -> ZkLeaderReplicationStatus.of(ensemble), ensemble.lane());
+  }
+
+  /** Returns the output of a four-letter word, whitelisted or not. Callable from any thread. */
+  public CompletableFuture<String> inspect(FourLetterWord word) {
+    CompletableFuture<String> output = new CompletableFuture<>();
+    Objects.requireNonNull(commands).executeInProcess(word, output::complete);
+    return output;
   }
 
   /** Returns the AdminServer's address, or null if it is disabled. */

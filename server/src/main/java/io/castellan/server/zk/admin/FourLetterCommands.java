@@ -48,6 +48,11 @@ public final class FourLetterCommands {
     }
   }
 
+  /** Executes a word for the console in this process. The whitelist guards only the client port. */
+  public void executeInProcess(FourLetterWord word, Consumer<String> output) {
+    dispatch(word, output);
+  }
+
   /** Executes {@code stmk}, which sets the trace mask. */
   public void setTraceMask(long mask, Consumer<String> output) {
     boolean allowed = whitelist.allows(FourLetterWord.STMK.word());
