@@ -31,6 +31,8 @@
       @endif
       @if(page.hasZooKeeper())
         @template.components.navLink(page = page, section = "zookeeper", label = "ZooKeeper")
+      @elseif(page.isController())
+        @template.components.navLink(page = page, section = "zookeeper", subpath = "/sessions", label = "Controller")
       @endif
     </nav>
   @endif

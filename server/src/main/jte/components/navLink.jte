@@ -2,4 +2,5 @@
 @param WebConsoleTemplateContext page
 @param String section
 @param String label
-<a href="${page.link("/" + section)}" aria-current="${page.section().equals(section) ? "page" : null}">${label}</a>
+@param String subpath = ""
+<a href="${page.link("/" + section + subpath)}" aria-current="${page.section().equals(section) ? "page" : null}">${label}</a>

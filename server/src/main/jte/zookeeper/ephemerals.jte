@@ -13,10 +13,11 @@
     <tbody>
     @for(var row : model.ephemerals().items())
       <tr>
-        <th scope="row" class="wrap"><a href="${page.link(ZnodePage.url(row.path()))}">${row.path()}</a></th>
+        <th scope="row" class="wrap">@if(page.hasZooKeeper())<a href="${page.link(ZnodePage.url(row.path()))}">${row.path()}</a>@else${row.path()}@endif</th>
         <td class="mono"><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session()))}">${row.session()}</a></td>
       </tr>
     @endfor
     </tbody>
   `)
+  @if(page.hasZooKeeper())<p class="muted">Znodes that you may not read can be missing.</p>@endif
 `)

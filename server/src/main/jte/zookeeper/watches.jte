@@ -21,12 +21,12 @@
     <tbody>
     @for(var row : model.watches().items())
       <tr>
-        <th scope="row" class="wrap"><a href="${page.link(ZnodePage.url(row.path()))}">${row.path()}</a></th>
+        <th scope="row" class="wrap">@if(page.hasZooKeeper())<a href="${page.link(ZnodePage.url(row.path()))}">${row.path()}</a>@else${row.path()}@endif</th>
         <td class="mono"><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session()))}">${row.session()}</a></td>
         <td>${row.server()}</td>
       </tr>
     @endfor
     </tbody>
   `)
-  <p class="muted">ZooKeeper reports data watches here, not child watches.</p>
+  <p class="muted">ZooKeeper reports data watches here, not child watches.@if(page.hasZooKeeper()) Paths that you may not read can be missing.@endif</p>
 `)

@@ -16,12 +16,17 @@ import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.zk.ZooKeeperServer;
+import io.castellan.zk.protocol.net.FourLetterWord;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -217,6 +222,30 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
     InetSocketAddress bound = zooKeeper.address();
     String host = bound.getAddress().isAnyLocalAddress() ? "localhost" : bound.getHostString();
     return List.of(new HostPort(host, bound.getPort()));
+  }
+
+  @Override
+  public boolean hasZooKeeper() {
+    KraftConfig kraft = config.kraft();
+    return (kraft == null ? config.zooKeeper() : kraft.zooKeeper()) != null;
+  }
+
+  @Override
+  public List<InetSocketAddress> zooKeeperListeners() {
+    ZooKeeperServer zooKeeper = runningZooKeeper.get();
+    return zooKeeper == null || config.kraft() != null
+        ? List.of()
+        : Stream.of(zooKeeper.address(), zooKeeper.secureAddress())
+            .filter(Objects::nonNull)
+            .toList();
+  }
+
+  @Override
+  public @Nullable CompletableFuture<String> inspectZooKeeper(String word) {
+    ZooKeeperServer zooKeeper = runningZooKeeper.get();
+    return zooKeeper == null
+        ? null
+        : zooKeeper.inspect(FourLetterWord.valueOf(word.toUpperCase(Locale.ROOT)));
   }
 
   @Override

@@ -60,8 +60,7 @@ final class WebConsoleApplication implements AutoCloseable {
     if (dispatcher == null) {
       KafkaHostAclChecker hostAclGuard = resources.add(new KafkaHostAclChecker(cluster));
       dispatcher =
-          new WebConsoleRequestDispatcher(
-              cluster.config(), port, router(), authenticator(), hostAclGuard);
+          new WebConsoleRequestDispatcher(cluster, port, router(), authenticator(), hostAclGuard);
       history.onConsoleOpened();
     }
     return dispatcher;

@@ -23,6 +23,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** Sends four-letter words to ZooKeeper servers, with limits on time and size. Thread-safe. */
@@ -30,7 +32,7 @@ public final class FourLetterWordClient {
   /** The maximum size of a four-letter word response, in bytes. Longer responses are truncated. */
   public static final int MAX_RESPONSE_BYTES = 1 << 20;
 
-  private static final int TIMEOUT_SECONDS = 3;
+  static final int TIMEOUT_SECONDS = 3;
 
   private final NettyTransport transport;
 
@@ -41,6 +43,12 @@ public final class FourLetterWordClient {
    * @param failure why there is no response, or null
    */
   public record Response(String text, boolean truncated, @Nullable String failure) {
+    /** Returns a number from the output of {@code mntr}, or null if it has none by that name. */
+    public @Nullable Long metric(String name) {
+      Matcher line = Pattern.compile("(?m)^" + name + "\\t(\\d{1,18})(\\.0)?$").matcher(text);
+      return line.find() ? Long.valueOf(line.group(1)) : null;
+    }
+
     /**
      * Returns whether the server refused the command because it is not in {@code
      * 4lw.commands.whitelist}.

@@ -16,6 +16,11 @@ import java.util.List;
 public record WebConsoleClusterConnectionSettings(
     ConsoleConfig config, LocalServerStatusProvider servers, NettyTransport transport) {
 
+  /** Returns whether the console is in a controller, whose ZooKeeper server takes no clients. */
+  public boolean isController() {
+    return config.zooKeeper() == null && servers.hasZooKeeper();
+  }
+
   /** Returns a factory for clients of the console's Kafka cluster. */
   public KafkaClientFactory kafkaClients() {
     return new KafkaClientFactory(transport, this::bootstrapServers);

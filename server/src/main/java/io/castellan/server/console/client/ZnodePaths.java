@@ -55,4 +55,13 @@ public final class ZnodePaths {
   public static boolean isWithin(String path, String ancestor) {
     return path.equals(ancestor) || path.startsWith(child(ancestor, ""));
   }
+
+  static boolean isValid(String path) {
+    try {
+      validate(path);
+      return true;
+    } catch (WebConsoleException e) {
+      return false;
+    }
+  }
 }

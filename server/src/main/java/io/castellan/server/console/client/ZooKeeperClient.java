@@ -3,6 +3,7 @@ package io.castellan.server.console.client;
 import io.castellan.server.console.client.ZooKeeperSession.Operation;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.CreateMode;
@@ -21,10 +22,13 @@ import io.castellan.zk.protocol.message.SetData;
 import io.castellan.zk.protocol.message.Sync;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
@@ -44,6 +48,8 @@ public final class ZooKeeperClient {
 
   private static final int MAX_BATCH_PATHS = 50_000;
   private static final int MAX_BATCH_BYTES = 16 << 20;
+  private static final int PROBES_PER_BATCH = 5_000;
+  private static final int MAX_MISSING_ANCESTORS = 16;
   private static final int LARGE_LIST_CHILDREN = 20_000;
   private static final int READ = Permission.READ.bit();
 
@@ -114,6 +120,79 @@ public final class ZooKeeperClient {
    */
   public FourLetterWordClient fourLetterWords() {
     return session.fourLetterWords();
+  }
+
+  /** Fails unless ZooKeeper serves this user, which it may do only after authentication. */
+  public void requireSession() {
+    ZkOperationResult<Exists.Response> result =
+        session.run((zk, done) -> zk.exists("/", false, done));
+    if (result.error() != KeeperError.NO_AUTH) {
+      value(result, "open a session");
+    }
+  }
+
+  /**
+   * Returns the paths that the user could find by browsing: they may read the znode, and list its
+   * parent. A watch may be on a missing znode; the nearest existing ancestor then decides.
+   */
+  public Set<String> browsable(Collection<String> paths) {
+    List<String> valid = paths.stream().distinct().filter(ZnodePaths::isValid).toList();
+    Map<String, KeeperError> own =
+        probe(valid, (zk, path, done) -> zk.exists(path, false, r -> done.accept(r.error())));
+    Map<String, String> undecided = new HashMap<>();
+    own.forEach(
+        (path, error) -> {
+          // Four-letter words escape some characters, so such a path may be another znode's.
+          if (error == KeeperError.OK || (error == KeeperError.NO_NODE && !path.contains("\\"))) {
+            undecided.put(path, path);
+          }
+        });
+    Set<String> browsable = new HashSet<>();
+    for (int level = 0; level < MAX_MISSING_ANCESTORS && !undecided.isEmpty(); level++) {
+      undecided.replaceAll(
+          (path, checked) -> checked.equals("/") ? checked : ZnodePaths.parent(checked));
+      // getData needs the same permission as getChildren, and its response has a bounded size.
+      Map<String, KeeperError> parents =
+          probe(
+              List.copyOf(new HashSet<>(undecided.values())),
+              (zk, path, done) -> zk.getData(path, false, r -> done.accept(r.error())));
+      undecided.forEach(
+          (path, parent) -> {
+            if (parents.get(parent) == KeeperError.OK) {
+              browsable.add(path);
+            }
+          });
+      undecided.values().removeIf(parent -> parents.get(parent) != KeeperError.NO_NODE);
+    }
+    return browsable;
+  }
+
+  /** A read of which only the error code is kept. */
+  private interface Probe {
+    void start(ZkClient client, String path, Consumer<KeeperError> done);
+  }
+
+  private Map<String, KeeperError> probe(List<String> paths, Probe probe) {
+    Map<String, KeeperError> errors = new HashMap<>();
+    for (int from = 0; from < paths.size(); from += PROBES_PER_BATCH) {
+      List<String> batch = paths.subList(from, Math.min(paths.size(), from + PROBES_PER_BATCH));
+      this.<Boolean>runAll(
+              batch,
+              path ->
+                  (zk, done) ->
+                      probe.start(
+                          zk, path, error -> done.accept(new ZkOperationResult<>(error, true))))
+          .forEach(
+              (path, result) -> {
+                if (result.error() != KeeperError.NO_NODE
+                    && result.error() != KeeperError.NO_AUTH) {
+                  value(result, "check your permissions");
+                }
+                errors.put(path, result.error());
+              });
+      refusals(batch, READ).keySet().forEach(path -> errors.put(path, KeeperError.NO_AUTH));
+    }
+    return errors;
   }
 
   /** Returns the stat of a znode, or null if it does not exist. */

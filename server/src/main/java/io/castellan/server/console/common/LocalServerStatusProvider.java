@@ -2,8 +2,10 @@ package io.castellan.server.console.common;
 
 import io.castellan.server.config.HostPort;
 import io.castellan.server.metrics.ServerMetricsReader;
+import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,6 +55,24 @@ public interface LocalServerStatusProvider {
   /** Returns the addresses of a listener of the local broker; none while it is not running. */
   default List<HostPort> brokerAddresses(String listenerName) {
     return List.of();
+  }
+
+  /** Returns whether this node is configured with a ZooKeeper server or as a controller. */
+  default boolean hasZooKeeper() {
+    return false;
+  }
+
+  /** Returns the bound addresses of the local ZooKeeper server; none while it is not running. */
+  default List<InetSocketAddress> zooKeeperListeners() {
+    return List.of();
+  }
+
+  /**
+   * Runs a four-letter word on the local ZooKeeper server, regardless of its whitelist and of any
+   * ACL. Returns null while no server is running.
+   */
+  default @Nullable CompletableFuture<String> inspectZooKeeper(String word) {
+    return null;
   }
 
   /** Returns the client address of the local ZooKeeper server; none while it is not running. */

@@ -3,7 +3,7 @@ package io.castellan.server.console.web;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
 import gg.jte.output.StringOutput;
-import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -18,11 +18,11 @@ final class HtmlTemplateRenderer {
   private final TemplateEngine engine =
       TemplateEngine.createPrecompiled(
           null, ContentType.Html, HtmlTemplateRenderer.class.getClassLoader(), TEMPLATE_PACKAGE);
-  private final ConsoleConfig config;
+  private final WebConsoleClusterConnectionSettings cluster;
   private final WebConsoleCookies cookies;
 
-  HtmlTemplateRenderer(ConsoleConfig config, WebConsoleCookies cookies) {
-    this.config = config;
+  HtmlTemplateRenderer(WebConsoleClusterConnectionSettings cluster, WebConsoleCookies cookies) {
+    this.cluster = cluster;
     this.cookies = cookies;
   }
 
@@ -34,7 +34,7 @@ final class HtmlTemplateRenderer {
       Map<String, Object> values) {
     String notice = request.isFromHtmx() ? null : cookies.notice(request);
     Map<String, Object> parameters = new HashMap<>(values);
-    parameters.put("page", new WebConsoleTemplateContext(config, request, session, notice));
+    parameters.put("page", new WebConsoleTemplateContext(cluster, request, session, notice));
     StringOutput output = new StringOutput();
     engine.render(template, parameters, output);
     WebConsoleHttpResponse response = WebConsoleHttpResponse.html(status, output.toString());

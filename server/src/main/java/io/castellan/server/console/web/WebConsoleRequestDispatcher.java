@@ -2,6 +2,7 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.console.client.KafkaHostAclChecker;
+import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.http.HttpRequestAndResponder;
 import java.util.LinkedHashMap;
@@ -41,18 +42,18 @@ public final class WebConsoleRequestDispatcher {
    * @param port the port that the listener is bound to
    */
   public WebConsoleRequestDispatcher(
-      ConsoleConfig config,
+      WebConsoleClusterConnectionSettings cluster,
       int port,
       WebConsoleRouter routes,
       WebConsoleAuthenticator authenticator,
       KafkaHostAclChecker hostAclGuard) {
-    this.config = config;
+    this.config = cluster.config();
     this.routes = routes;
     this.authenticator = authenticator;
     this.hostAclGuard = hostAclGuard;
     this.originCheck = new RequestOriginCheck(config.allowedHosts());
     this.cookies = new WebConsoleCookies(port, config.tls() != null);
-    this.renderer = new HtmlTemplateRenderer(config, cookies);
+    this.renderer = new HtmlTemplateRenderer(cluster, cookies);
     this.loginPages = new WebConsoleLoginPages(authenticator, cookies, renderer);
   }
 

@@ -156,9 +156,21 @@ public final class WebConsoleSession {
    */
   public ZooKeeperClient zooKeeper(WebConsoleClusterConnectionSettings cluster) {
     ZooKeeperSession session = zooKeeperSession(cluster);
+    requireZooKeeperAccess();
+    WebConsoleRequest current = Objects.requireNonNull(request);
+    String header = current.isApi() ? current.http().header(ZooKeeperCredentials.HEADER) : null;
+    if (header != null) {
+      session =
+          requestResources.add(new ZooKeeperSession(cluster, ZooKeeperCredentials.parse(header)));
+    }
+    return new ZooKeeperClient(session, current.clientAddress());
+  }
+
+  /** Fails unless the user has the Kafka permission that {@link #zooKeeper} needs. */
+  public void requireZooKeeperAccess() {
     boolean allowed;
     try {
-      allowed = mayUseZooKeeper(cluster);
+      allowed = !hasKafka() || clusterPermissions().alter();
     } catch (WebConsoleException e) {
       if (e.status() != 503) {
         throw e;
@@ -173,13 +185,6 @@ public final class WebConsoleSession {
           "Access to ZooKeeper needs Alter permission on the Kafka cluster, because znodes hold"
               + " Kafka's ACLs and credentials.");
     }
-    WebConsoleRequest current = Objects.requireNonNull(request);
-    String header = current.isApi() ? current.http().header(ZooKeeperCredentials.HEADER) : null;
-    if (header != null) {
-      session =
-          requestResources.add(new ZooKeeperSession(cluster, ZooKeeperCredentials.parse(header)));
-    }
-    return new ZooKeeperClient(session, current.clientAddress());
   }
 
   /**

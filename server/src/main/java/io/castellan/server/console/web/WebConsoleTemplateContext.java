@@ -1,6 +1,7 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.common.WebConsoleUrlBuilder;
 import io.castellan.server.metrics.CastellanVersion;
 import java.util.List;
@@ -13,16 +14,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class WebConsoleTemplateContext {
   private final ConsoleConfig config;
+  private final boolean isController;
   private final WebConsoleRequest request;
   private final WebConsoleSession session;
   private final @Nullable String notice;
 
   WebConsoleTemplateContext(
-      ConsoleConfig config,
+      WebConsoleClusterConnectionSettings cluster,
       WebConsoleRequest request,
       WebConsoleSession session,
       @Nullable String notice) {
-    this.config = config;
+    this.config = cluster.config();
+    this.isController = cluster.isController();
     this.request = request;
     this.session = session;
     this.notice = notice;
@@ -54,6 +57,11 @@ public final class WebConsoleTemplateContext {
   /** Returns whether the console knows a ZooKeeper address. */
   public boolean hasZooKeeper() {
     return config.zooKeeper() != null;
+  }
+
+  /** Returns whether the console shows the sessions, watches and ephemerals of a controller. */
+  public boolean isController() {
+    return isController;
   }
 
   /** Returns the CSRF token that each form must send. */

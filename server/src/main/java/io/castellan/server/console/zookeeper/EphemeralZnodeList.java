@@ -1,7 +1,5 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.EnsembleMember;
-import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ListPage;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,21 +16,15 @@ public record EphemeralZnodeList(
   /** An ephemeral znode and the session that owns it. */
   public record Ephemeral(String path, String session) {}
 
-  static EphemeralZnodeList fetch(ZooKeeperClient zooKeeper, ZkSearchAndPagingParams search) {
-    List<EnsembleMember> members = zooKeeper.ensembleStatus().members();
-    List<EnsembleMember> serving =
-        members.stream().filter(member -> member.role().isServing()).toList();
-    // Every server knows all ephemeral znodes, so the {@code dump} output of one server is enough.
-    FourLetterWordResponses dump =
-        FourLetterWordResponses.fetch(
-            zooKeeper, serving.isEmpty() ? members : serving.subList(0, 1), "dump");
-    if (dump.byServer().isEmpty() && serving.size() > 1) {
-      dump = FourLetterWordResponses.fetch(zooKeeper, serving, "dump");
-    }
+  static EphemeralZnodeList fetch(ServerInspector servers, ZkSearchAndPagingParams search) {
+    FourLetterWordResponses dump = servers.askAny("dump");
     List<Ephemeral> ephemerals =
-        dump.byServer().values().stream()
+        dump.byServer().entrySet().stream()
             .findFirst()
-            .map(EphemeralZnodeList::parse)
+            .map(
+                output ->
+                    servers.visible(
+                        dump, output.getKey(), parse(output.getValue()), Ephemeral::path))
             .orElse(List.of());
     return new EphemeralZnodeList(
         search.select(

@@ -1,11 +1,10 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.EnsembleMember;
-import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -36,9 +35,8 @@ public record WatchList(
   /** One session's watch on one path. */
   public record Watch(String path, String session, String server) {}
 
-  static WatchList fetch(ZooKeeperClient zooKeeper, ZkSearchAndPagingParams search) {
-    List<EnsembleMember> members = new ArrayList<>(zooKeeper.ensembleStatus().members());
-    FourLetterWordResponses wchs = FourLetterWordResponses.fetch(zooKeeper, members, "wchs");
+  static WatchList fetch(ServerInspector inspector, ZkSearchAndPagingParams search) {
+    FourLetterWordResponses wchs = inspector.askAll("wchs", Set.of());
     Set<String> warnings = new LinkedHashSet<>(wchs.warnings());
     List<Summary> summaries = new ArrayList<>();
     wchs.byServer()
@@ -54,9 +52,10 @@ public record WatchList(
                         Long.parseLong(counts.group(3))));
               }
             });
+    Set<String> tooLarge = new HashSet<>();
     for (Summary summary : summaries) {
       if (summary.watches() > MAX_LISTED_WATCHES) {
-        members.removeIf(member -> member.address().toString().equals(summary.server()));
+        tooLarge.add(summary.server());
         warnings.add(
             "Server "
                 + summary.server()
@@ -65,14 +64,17 @@ public record WatchList(
                 + " watches. They are not listed, because that would delay its clients.");
       }
     }
-    FourLetterWordResponses wchp = FourLetterWordResponses.fetch(zooKeeper, members, "wchp");
+    FourLetterWordResponses wchp = inspector.askAll("wchp", tooLarge);
     warnings.addAll(wchp.warnings());
     List<Watch> watches = new ArrayList<>();
     wchp.byServer()
         .forEach(
-            (server, output) ->
-                FourLetterWordResponses.forEachIndentedLine(
-                    output, (path, session) -> watches.add(new Watch(path, session, server))));
+            (server, output) -> {
+              List<Watch> rows = new ArrayList<>();
+              FourLetterWordResponses.forEachIndentedLine(
+                  output, (path, session) -> rows.add(new Watch(path, session, server)));
+              watches.addAll(inspector.visible(wchp, server, rows, Watch::path));
+            });
     return new WatchList(
         summaries,
         search.select(

@@ -72,7 +72,7 @@ public final class ZooKeeperConsoleRoutes {
 
   /**
    * Wraps a handler so that it receives the user's ZooKeeper client. Obtaining the client checks
-   * the user's permissions, so every handler uses this wrapper.
+   * the user's permissions, so every handler uses this wrapper or a {@link ServerInspector}.
    */
   private <I, O> WebConsoleRouteHandler<I, O> withClient(
       BiFunction<ZooKeeperClient, I, O> handler) {
@@ -189,7 +189,8 @@ public final class ZooKeeperConsoleRoutes {
             "List the connections and sessions of all ZooKeeper servers",
             ZkSearchAndPagingParams.class,
             ZooKeeperSessionList.class,
-            withClient(ZooKeeperSessionList::fetch))
+            (session, search) ->
+                ZooKeeperSessionList.fetch(new ServerInspector(session, cluster), search))
         .page("zookeeper/sessions.jte");
     routes
         .query(
@@ -197,7 +198,7 @@ public final class ZooKeeperConsoleRoutes {
             "List the data watches of all ZooKeeper servers",
             ZkSearchAndPagingParams.class,
             WatchList.class,
-            withClient(WatchList::fetch))
+            (session, search) -> WatchList.fetch(new ServerInspector(session, cluster), search))
         .page("zookeeper/watches.jte");
     routes
         .query(
@@ -205,7 +206,8 @@ public final class ZooKeeperConsoleRoutes {
             "List the ephemeral znodes",
             ZkSearchAndPagingParams.class,
             EphemeralZnodeList.class,
-            withClient(EphemeralZnodeList::fetch))
+            (session, search) ->
+                EphemeralZnodeList.fetch(new ServerInspector(session, cluster), search))
         .page("zookeeper/ephemerals.jte");
     routes
         .query(

@@ -1,6 +1,5 @@
 package io.castellan.server.console.zookeeper;
 
-import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ListPage;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -8,6 +7,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -40,9 +40,8 @@ public record ZooKeeperSessionList(
       @Nullable Long avgLatencyMs,
       @Nullable Long maxLatencyMs) {}
 
-  static ZooKeeperSessionList fetch(ZooKeeperClient zooKeeper, ZkSearchAndPagingParams search) {
-    FourLetterWordResponses cons =
-        FourLetterWordResponses.fetch(zooKeeper, zooKeeper.ensembleStatus().members(), "cons");
+  static ZooKeeperSessionList fetch(ServerInspector servers, ZkSearchAndPagingParams search) {
+    FourLetterWordResponses cons = servers.askAll("cons", Set.of());
     List<Connection> connections = new ArrayList<>();
     cons.byServer().forEach((server, output) -> connections.addAll(parse(server, output)));
     return new ZooKeeperSessionList(

@@ -9,10 +9,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import io.castellan.server.console.WebConsoleHttpServer;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.client.ZnodeSubtreeDeleter;
+import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.WebConsoleUrlBuilder;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -357,13 +362,50 @@ class ZooKeeperConsoleRoutesTest {
   }
 
   @Test
-  void disabledFourLetterWordShowsHintAboutWhitelistConfig() {
-    for (String page :
-        List.of("/zookeeper/sessions", "/zookeeper/watches", "/zookeeper/ephemerals")) {
-      browser.get(page).expect(200).expectText("4lw.commands.whitelist");
-      assertTrue(api.api(page).get("disabled").asBoolean());
+  void localServerIsShownWithoutTheWhitelistButWithinTheAcls() throws Exception {
+    ZooKeeper owner = new ZooKeeper(node.zooKeeperConnect(), 30_000, event -> {});
+    try {
+      owner.addAuthInfo("digest", "owner:secret".getBytes(StandardCharsets.UTF_8));
+      owner.create("/tabs", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      owner.create("/tabs/private", null, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.PERSISTENT);
+      owner.create("/tabs/private/lock", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+      owner.create("/tabs/own", null, ZooDefs.Ids.CREATOR_ALL_ACL, CreateMode.EPHEMERAL);
+      owner.create("/tabs/open", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
+      for (String path : List.of("open", "own", "private/lock", "not/yet", "private/not/yet")) {
+        owner.exists("/tabs/" + path, true);
+      }
+      String ephemerals = "/zookeeper/ephemerals?search=/tabs";
+      String watches = "/zookeeper/watches?search=/tabs";
+
+      assertEquals(List.of("/tabs/open"), api.api(ephemerals).findValuesAsText("path"));
+      assertEquals(
+          List.of("/tabs/not/yet", "/tabs/open"), api.api(watches).findValuesAsText("path"));
+      browser.get("/zookeeper/sessions").expectText("0x" + Long.toHexString(owner.getSessionId()));
+      WebConsoleTestClient asOwner =
+          node.clientOf("admin").withHeader("ZooKeeper-Authorization", "digest owner:secret");
+      assertEquals(3, asOwner.api(ephemerals).findValuesAsText("path").size());
+      assertEquals(5, asOwner.api(watches).findValuesAsText("path").size());
+    } finally {
+      owner.close();
     }
-    browser.get("/zookeeper/ensemble").expectText("Standalone");
+  }
+
+  @Test
+  void consoleInAnotherProcessNeedsTheWhitelist() throws Exception {
+    ConsoleConfig config =
+        ConsoleConfig.standalone(
+            Map.of(ConsoleConfig.LISTENER, "127.0.0.1:0"),
+            List.of(),
+            WebConsoleZkConnectionConfig.parse(node.zooKeeperConnect()));
+    try (var server = WebConsoleHttpServer.start(config, LocalServerStatusProvider.NONE)) {
+      WebConsoleTestClient remote = new WebConsoleTestClient(server.address().getPort());
+      for (String page :
+          List.of("/zookeeper/sessions", "/zookeeper/watches", "/zookeeper/ephemerals")) {
+        remote.get(page).expect(200).expectText("4lw.commands.whitelist");
+        assertTrue(remote.api(page).get("disabled").asBoolean());
+      }
+      remote.get("/zookeeper/ensemble").expectText("Standalone");
+    }
   }
 
   @Test
