@@ -10,6 +10,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.console.WebConsoleHttpServer;
 import io.castellan.server.console.common.KafkaAcl;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.ResourcePattern;
@@ -222,6 +223,17 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
     InetSocketAddress bound = zooKeeper.address();
     String host = bound.getAddress().isAnyLocalAddress() ? "localhost" : bound.getHostString();
     return List.of(new HostPort(host, bound.getPort()));
+  }
+
+  @Override
+  public StateBudget stateBudget() {
+    return StateBudget.PROCESS;
+  }
+
+  @Override
+  public String nodeName() {
+    KafkaBroker broker = runningBroker.get();
+    return broker == null ? "this node" : "broker " + broker.lifecycle().metadataCache().brokerId();
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.castellan.server.console.health.ClusterHealthInspector;
 import io.castellan.server.console.health.ClusterHealthSnapshot;
 import io.castellan.server.console.health.ClusterProblem;
 import io.castellan.server.console.health.ClusterProblemDetector;
+import io.castellan.server.console.health.ClusterProblemKind;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.MetricSampleListener;
@@ -116,10 +117,17 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
             .toList();
     long nowMs = Clock.SYSTEM.wallClockMs();
     for (AlertTracker.Transition transition :
-        tracker.update(problems, snapshot::isChecked, otherSender == null, nowMs)) {
+        tracker.update(problems, snapshot::isChecked, this::sends, nowMs)) {
       webhook.submit(AlertNotification.of(transition, clusterId, nowMs));
     }
     alerts = tracker.alerts();
+  }
+
+  /** No other console can see the heap of this broker, so this one reports it. */
+  private boolean sends(ClusterProblem problem) {
+    return otherSender == null
+        || (problem.kind() == ClusterProblemKind.STATE_FILLING
+            && problem.subject().equals(cluster.servers().nodeName()));
   }
 
   private void electSender(List<BrokerHealth> brokers) {

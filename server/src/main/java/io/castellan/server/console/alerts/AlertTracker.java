@@ -29,6 +29,12 @@ final class AlertTracker {
    */
   static final int MAX_ALERTS_PER_KIND = 50;
 
+  /**
+   * The most important problems of a kind may exceed the limit, up to twice. Otherwise the lasting
+   * alerts of abandoned groups would keep out that of a live one.
+   */
+  private static final int PRIORITY_PROBLEMS = 10;
+
   private final long holdMs;
   private final Map<String, Alert> alerts = new LinkedHashMap<>();
 
@@ -45,12 +51,12 @@ final class AlertTracker {
    * @param problems the current problems that match the alert rules, the most important first
    * @param wasChecked whether the check for a kind of problem has run; if not, alerts of that kind
    *     do not resolve
-   * @param isSender whether this console is the one that sends new alerts
+   * @param isSender whether this console is the one that sends the alert for a problem
    */
   List<Transition> update(
       List<ClusterProblem> problems,
       Predicate<ClusterProblemKind> wasChecked,
-      boolean isSender,
+      Predicate<ClusterProblem> isSender,
       long nowMs) {
     Map<String, ClusterProblem> current = new HashMap<>();
     problems.forEach(problem -> current.put(problem.id(), problem));
@@ -68,16 +74,19 @@ final class AlertTracker {
         }
       }
     }
+    Map<ClusterProblemKind, Integer> ranks = new EnumMap<>(ClusterProblemKind.class);
     for (ClusterProblem problem : problems) {
+      boolean hasPriority = ranks.merge(problem.kind(), 1, Integer::sum) <= PRIORITY_PROBLEMS;
       Alert previous = alerts.get(problem.id());
       if (previous == null) {
-        if (counts.merge(problem.kind(), 1, Integer::sum) > MAX_ALERTS_PER_KIND) {
+        if (counts.merge(problem.kind(), 1, Integer::sum)
+            > (hasPriority ? 2 : 1) * MAX_ALERTS_PER_KIND) {
           continue;
         }
         previous = new Alert(problem, nowMs, false, false);
       }
       boolean firing = previous.firing() || nowMs - previous.sinceMs() >= holdMs;
-      boolean notified = previous.notified() || (firing && isSender);
+      boolean notified = previous.notified() || (firing && isSender.test(problem));
       Alert alert = new Alert(problem, previous.sinceMs(), firing, notified);
       alerts.put(problem.id(), alert);
       if (notified && !previous.notified()) {

@@ -4,6 +4,7 @@ import io.castellan.server.console.client.ConfigResource;
 import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleUrlBuilder;
+import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.NoHttpRequestParameters;
 import io.castellan.server.console.web.WebConsoleRouteTable;
 import java.util.List;
@@ -29,6 +30,14 @@ public final class BrokerConsoleRoutes {
             BrokerList.class,
             BrokerList::fetch)
         .page("brokers/list.jte");
+    routes
+        .query(
+            "/topics/{topic}/replication-plan",
+            "Download a reassignment that adds replicas to a topic",
+            ReplicationPlan.Selection.class,
+            FileDownloadResponse.class,
+            ReplicationPlan::download)
+        .withoutApi();
     routes
         .action(
             "POST",

@@ -101,7 +101,8 @@ public final class ZooKeeperSession implements AutoCloseable {
     return access.kafkaChroot();
   }
 
-  FourLetterWordClient fourLetterWords() {
+  /** Returns a client for four-letter words. The caller checks the user's permissions. */
+  public FourLetterWordClient fourLetterWords() {
     return new FourLetterWordClient(transport);
   }
 

@@ -1,6 +1,7 @@
 package io.castellan.server.console.common;
 
 import io.castellan.server.config.HostPort;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.metrics.ServerMetricsReader;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -45,6 +46,18 @@ public interface LocalServerStatusProvider {
   /** Returns the principals in the local broker's {@code super.users}. */
   default Set<String> superUsers() {
     return Set.of();
+  }
+
+  /**
+   * Returns the budget for the state that clients create, or null if no server is in this process.
+   */
+  default @Nullable StateBudget stateBudget() {
+    return null;
+  }
+
+  /** Returns the name by which operators know this node, such as {@code broker 1}. */
+  default String nodeName() {
+    return "this node";
   }
 
   /** Returns the metrics of the servers that are running. */

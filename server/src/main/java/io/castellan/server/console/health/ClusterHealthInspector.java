@@ -35,6 +35,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
   private final WebConsoleClusterConnectionSettings cluster;
   private final @Nullable ZooKeeperSession zooKeeper;
   private final GroupLagLookup lags;
+  private final StateUsageProbe stateProbe;
   private final HangingTransactionFinder transactions = new HangingTransactionFinder();
   private final MetadataQuorumProbe quorumProbe = new MetadataQuorumProbe();
 
@@ -51,6 +52,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       WebConsoleClusterConnectionSettings cluster, ClusterMetricHistory history) {
     this.cluster = cluster;
     lags = new GroupLagLookup(cluster.config(), history);
+    stateProbe = new StateUsageProbe(cluster.servers());
     zooKeeper = cluster.config().zooKeeper() == null ? null : new ZooKeeperSession(cluster, null);
     mayDescribeCluster = !restrictsAccess();
   }
@@ -69,7 +71,9 @@ public final class ClusterHealthInspector implements AutoCloseable {
   public ClusterHealthSnapshot inspect(@Nullable KafkaClusterClient kafka) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
     if (kafka == null) {
-      return new ClusterHealthSnapshot(null, null, inspectZooKeeper(skipped), true, skipped);
+      List<StateUsage> usages = new ArrayList<>(stateProbe.local());
+      EnsembleHealth ensemble = inspectZooKeeper(usages, skipped);
+      return new ClusterHealthSnapshot(null, null, ensemble, usages, true, skipped);
     }
     try {
       Metadata.Response metadata = kafka.allMetadata();
@@ -89,7 +93,8 @@ public final class ClusterHealthInspector implements AutoCloseable {
   public ClusterHealthSnapshot withoutKafka(String failure) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
     EnumSet<ClusterProblemKind> unknown = EnumSet.complementOf(EnumSet.of(KAFKA_UNREACHABLE));
-    EnsembleHealth ensemble = mayDescribeCluster ? inspectZooKeeper(skipped) : null;
+    List<StateUsage> usages = new ArrayList<>(mayDescribeCluster ? stateProbe.local() : List.of());
+    EnsembleHealth ensemble = mayDescribeCluster ? inspectZooKeeper(usages, skipped) : null;
     if (ensemble != null) {
       unknown.removeAll(List.of(NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
     } else if (zooKeeper != null && !mayDescribeCluster) {
@@ -105,6 +110,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
         null,
         localReason == null ? failure : failure + " This node is not ready: " + localReason + ".",
         ensemble,
+        usages,
         mayDescribeCluster,
         skipped);
   }
@@ -120,15 +126,18 @@ public final class ClusterHealthInspector implements AutoCloseable {
             .toList();
     EnsembleHealth ensemble = null;
     List<HangingTransaction> hanging = List.of();
+    List<StateUsage> usages = new ArrayList<>();
     if (mayDescribe) {
-      ensemble = inspectEnsemble(kafka, reachable, skipped);
+      usages.addAll(stateProbe.local());
+      ensemble = inspectEnsemble(kafka, reachable, usages, skipped);
       hanging = transactions.find(kafka, metadata, reachable, skipped);
       noteUncheckedLogDirs(brokers, skipped);
     } else {
       skipped.add(
           new SkippedHealthCheck(
-              "Disks, the ensemble and transactions",
+              "Disks, heaps, the ensemble and transactions",
               NEEDS_DESCRIBE,
+              ClusterProblemKind.STATE_FILLING,
               LOG_DIR_FILLING,
               LOG_DIR_OFFLINE,
               NO_QUORUM,
@@ -147,7 +156,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
             MinIsrLookup.fetch(kafka, metadata, skipped),
             hanging,
             lags.fetch(kafka, metadata, skipped));
-    return new ClusterHealthSnapshot(state, null, ensemble, mayDescribe, skipped);
+    return new ClusterHealthSnapshot(state, null, ensemble, usages, mayDescribe, skipped);
   }
 
   /**
@@ -185,9 +194,12 @@ public final class ClusterHealthInspector implements AutoCloseable {
   }
 
   private @Nullable EnsembleHealth inspectEnsemble(
-      KafkaClusterClient kafka, List<Integer> reachable, List<SkippedHealthCheck> skipped) {
+      KafkaClusterClient kafka,
+      List<Integer> reachable,
+      List<StateUsage> usages,
+      List<SkippedHealthCheck> skipped) {
     if (zooKeeper != null) {
-      return inspectZooKeeper(skipped);
+      return inspectZooKeeper(usages, skipped);
     }
     try {
       EnsembleHealth quorum = quorumProbe.describe(kafka, reachable);
@@ -207,7 +219,8 @@ public final class ClusterHealthInspector implements AutoCloseable {
     }
   }
 
-  private @Nullable EnsembleHealth inspectZooKeeper(List<SkippedHealthCheck> skipped) {
+  private @Nullable EnsembleHealth inspectZooKeeper(
+      List<StateUsage> usages, List<SkippedHealthCheck> skipped) {
     if (zooKeeper == null) {
       return null;
     }
@@ -223,6 +236,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
                 "None can serve without a quorum.",
                 ENSEMBLE_MEMBER_DOWN));
       }
+      usages.addAll(stateProbe.remote(zooKeeper, status.members(), skipped));
       return EnsembleHealth.of(status);
     } catch (WebConsoleException e) {
       skipped.add(

@@ -11,12 +11,14 @@ import org.jspecify.annotations.Nullable;
  * @param kafka null if the console has no Kafka cluster, or if no broker responded
  * @param kafkaFailure why no broker responded, or null
  * @param ensemble null if the ensemble is not known or the user may not see it
+ * @param state the nodes whose state budget is known
  * @param mayDescribeCluster whether the user has Describe permission on the cluster
  */
 public record ClusterHealthSnapshot(
     @Nullable KafkaState kafka,
     @Nullable String kafkaFailure,
     @Nullable EnsembleHealth ensemble,
+    List<StateUsage> state,
     boolean mayDescribeCluster,
     List<SkippedHealthCheck> skipped) {
 

@@ -7,8 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Something that is wrong with the cluster, and what an operator can do about it. */
 public record ClusterProblem(
     ClusterProblemKind kind,
-    @OpenApiDescription(
-            "The broker, directory, ensemble member or group; empty for the whole cluster")
+    @OpenApiDescription("The node, directory, topic or group; empty for the whole cluster")
         String subject,
     Severity severity,
     @OpenApiDescription("One sentence, without a full stop") String summary,

@@ -15,6 +15,8 @@ import io.castellan.server.console.groups.GroupType;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.console.health.ClusterProblem.Link;
 import io.castellan.server.console.health.ClusterProblem.Severity;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -37,7 +39,19 @@ public final class ClusterProblemDetector {
   /** The disk usage, in percent, at which a log directory is reported as critical. */
   public static final int DISK_CRITICAL_PERCENT = 95;
 
+  /** The share of the state budget from which new state is about to be refused. */
+  private static final double STATE_CRITICAL_SHARE = 0.9;
+
   private static final int MAX_LINKS = 8;
+
+  private static final Map<String, String> INTERNAL_TOPIC_USERS =
+      Map.of(
+          "__consumer_offsets",
+          "groups",
+          "__transaction_state",
+          "transactional producers",
+          "__share_group_state",
+          "share groups");
 
   private final List<ClusterProblem> problems = new ArrayList<>();
 
@@ -55,6 +69,7 @@ public final class ClusterProblemDetector {
     if (snapshot.kafka() != null) {
       detector.checkKafka(snapshot.kafka());
     }
+    snapshot.state().forEach(detector::checkState);
     return detector.problems.stream()
         .sorted(Comparator.comparing(ClusterProblem::severity).thenComparing(ClusterProblem::kind))
         .toList();
@@ -95,6 +110,59 @@ public final class ClusterProblemDetector {
     }
   }
 
+  private void checkState(StateUsage usage) {
+    if (usage.share() < StateBudget.WARNING_SHARE) {
+      return;
+    }
+    StateKind largest = usage.largest();
+    new Report(
+            ClusterProblemKind.STATE_FILLING,
+            usage.node(),
+            usage.share() >= STATE_CRITICAL_SHARE ? CRITICAL : WARNING)
+        .summary(
+            "Clients have filled "
+                + (int) (100 * usage.share())
+                + "% of the state budget of "
+                + usage.node())
+        .impact(
+            "What they created takes "
+                + bytes(usage.bytes())
+                + " of the "
+                + bytes(usage.limitBytes())
+                + " that the heap has for it"
+                + (largest == null
+                    ? ""
+                    : "; the largest kind is " + largest.label().replace('_', ' '))
+                + ". Near the limit, new state is refused.")
+        .remedy(
+            stateRemedy(largest)
+                + " If the state is needed, restart the node with at least -Xmx"
+                + StateBudget.heapMibFor(2 * usage.bytes())
+                + "m, which has room for twice as much, and raise -D"
+                + StateBudget.PROPERTY
+                + " if it is set.")
+        .affects(List.of());
+  }
+
+  private static String stateRemedy(@Nullable StateKind largest) {
+    if (largest == null) {
+      return "Delete unused state; the node's log names the largest kind.";
+    }
+    return switch (largest) {
+      case GROUPS -> "Delete unused groups, and look for a client that keeps using new group ids.";
+      case MEMBERS -> "Look for consumers that are never closed, or that join with large metadata.";
+      case TRANSACTIONAL_IDS ->
+          "Look for a client that keeps using new transactional ids, or lower transactional.id.expiration.ms.";
+      case PRODUCER_IDS ->
+          "Look for a client that keeps creating producers, or lower producer.id.expiration.ms.";
+      case TOPICS -> "Delete unused topics.";
+      case ACLS -> "Delete unused ACLs, configs, users and tokens.";
+      case ZNODES -> "Delete unused znodes.";
+      case EPHEMERAL_ZNODES, WATCHES, SESSIONS ->
+          "Find the ZooKeeper client that holds them, and restart it.";
+    };
+  }
+
   private void reportKafkaUnreachable(String failure) {
     new Report(ClusterProblemKind.KAFKA_UNREACHABLE, "", CRITICAL)
         .summary("Kafka is unreachable")
@@ -120,6 +188,7 @@ public final class ClusterProblemDetector {
       checkBroker(broker, neededBrokers.contains(broker.id()));
       broker.logDirs().forEach(directory -> checkLogDir(broker, directory));
     }
+    checkInternalTopics(kafka);
     checkTransactions(kafka);
     if (kafka.lags() != null) {
       // Only the first few are shown or sent, and abandoned groups have the largest lag.
@@ -197,6 +266,41 @@ public final class ClusterProblemDetector {
     Set<Integer> needed = new HashSet<>(offline.brokers);
     needed.addAll(underMinIsr.brokers);
     return needed;
+  }
+
+  /** A coordinator's topic keeps the one replica that it got while the cluster had one broker. */
+  private void checkInternalTopics(KafkaState kafka) {
+    if (kafka.brokers().size() < 2) {
+      return;
+    }
+    for (Metadata.Response.Topic topic : kafka.metadata().topics()) {
+      String name = String.valueOf(topic.name());
+      String users = INTERNAL_TOPIC_USERS.get(name);
+      if (users != null
+          && topic.partitions().stream()
+              .anyMatch(partition -> partition.replicaNodes().size() == 1)) {
+        new Report(ClusterProblemKind.UNREPLICATED_INTERNAL_TOPIC, name, WARNING)
+            .summary(name + " has only one replica")
+            .impact(
+                "While one broker is down, the "
+                    + users
+                    + " whose state it holds stop. If its disk fails, that state is lost.")
+            .remedy(
+                "The replication factor in server.properties applies only when the topic is created. Download the plan that adds replicas from the console's overview, and execute it:")
+            .command(
+                "kafka-reassign-partitions.sh --bootstrap-server "
+                    + kafka.bootstrapServer()
+                    + " --reassignment-json-file "
+                    + name
+                    + ".json --execute")
+            .affects(
+                List.of(
+                    new Link(name, WebConsoleUrlBuilder.path("topics", name)),
+                    new Link(
+                        "Download the plan",
+                        WebConsoleUrlBuilder.path("topics", name, "replication-plan"))));
+      }
+    }
   }
 
   private void checkBroker(BrokerHealth broker, boolean isNeededForWrites) {

@@ -11,10 +11,12 @@ public enum ClusterProblemKind {
   BROKER_UNREACHABLE("Unreachable advertised address"),
   LOG_DIR_OFFLINE("Offline log directory"),
   LOG_DIR_FILLING("Filling log directory"),
+  STATE_FILLING("Heap filling with client state"),
   OFFLINE_PARTITIONS("Partitions without a leader"),
   UNDER_MIN_ISR("Partitions under min ISR"),
   ENSEMBLE_MEMBER_DOWN("Ensemble member down"),
   UNDER_REPLICATED("Under-replicated partitions"),
+  UNREPLICATED_INTERNAL_TOPIC("Internal topic with one replica"),
   HANGING_TRANSACTIONS("Hanging transactions"),
   HIGH_LAG("Lag above its threshold"),
   GROWING_LAG("Growing lag");

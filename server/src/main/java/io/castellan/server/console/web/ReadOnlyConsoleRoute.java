@@ -46,6 +46,11 @@ public final class ReadOnlyConsoleRoute<I extends Record, O extends Record>
     return page(templateName);
   }
 
+  /** Serves a download only to the pages that link to it. */
+  public void withoutApi() {
+    inApi = false;
+  }
+
   @Override
   boolean isInApi() {
     return inApi;

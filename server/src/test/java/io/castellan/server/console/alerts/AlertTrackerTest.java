@@ -91,6 +91,21 @@ class AlertTrackerTest {
   }
 
   @Test
+  void lastingAlertsDoNotKeepOutAMoreImportantOne() {
+    List<ClusterProblem> problems = new ArrayList<>();
+    for (int i = 0; i < 2 * AlertTracker.MAX_ALERTS_PER_KIND; i++) {
+      problems.add(problem(ClusterProblemKind.HIGH_LAG, "abandoned-" + i));
+    }
+    update(0, problems);
+    update(60, problems);
+
+    problems.add(0, problem(ClusterProblemKind.HIGH_LAG, "live"));
+    update(120, problems);
+
+    assertEquals(List.of("firing high_lag:live"), update(180, problems));
+  }
+
+  @Test
   void reachableBrokerWithLowestIdSendsAlerts() {
     List<BrokerHealth> brokers =
         List.of(broker(1, Status.UNREACHABLE), broker(2, Status.UP), broker(3, Status.UP));
@@ -119,7 +134,7 @@ class AlertTrackerTest {
   }
 
   private List<String> update(long nowMs, List<ClusterProblem> problems) {
-    return tracker.update(problems, kind -> wasChecked, isSender, nowMs).stream()
+    return tracker.update(problems, kind -> wasChecked, problem -> isSender, nowMs).stream()
         .map(
             change -> (change.resolved() ? "resolved " : "firing ") + change.alert().problem().id())
         .toList();

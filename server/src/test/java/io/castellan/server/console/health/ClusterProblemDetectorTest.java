@@ -1,5 +1,6 @@
 package io.castellan.server.console.health;
 
+import io.castellan.server.heap.StateKind;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -30,7 +31,8 @@ class ClusterProblemDetectorTest {
   private final Map<Integer, String> probeFailures = new HashMap<>();
   private final List<HangingTransaction> hanging = new ArrayList<>();
   private final List<SampledGroupLag> lags = new ArrayList<>();
-  private int controllerId = 1;
+  private final List<StateUsage> state = new ArrayList<>();
+private int controllerId = 1;
   private @Nullable EnsembleHealth ensemble;
 
   @Test
@@ -172,6 +174,30 @@ class ClusterProblemDetectorTest {
     assertTrue(detect().get(2).remedy().contains("delete the group"));
   }
 
+  @Test
+  void internalTopicWithOneReplicaIsAProblemOnceThereIsASecondBroker() {
+    for (String name : List.of("__consumer_offsets", "__transaction_state", "__share_group_state", "scratch")) {
+      addTopic(name, 1, List.of(1), List.of(1));
+    }
+
+    assertEquals(
+        List.of("WARNING unreplicated_internal_topic:__consumer_offsets", "WARNING unreplicated_internal_topic:__transaction_state", "WARNING unreplicated_internal_topic:__share_group_state"),
+        findings());
+    liveBrokers.retainAll(List.of(1));
+    assertEquals(List.of(), findings());
+  }
+
+  @Test
+  void stateProblemBecomesMoreSevereAsTheBudgetFills() {
+    state.add(new StateUsage("broker 1", 69, 100, StateKind.GROUPS));
+    state.add(new StateUsage("broker 2", 70, 100, StateKind.PRODUCER_IDS));
+    state.add(new StateUsage("ZooKeeper server 3", 90, 100, null));
+
+    assertEquals(List.of("CRITICAL state_filling:ZooKeeper server 3", "WARNING state_filling:broker 2"), findings());
+    assertTrue(detect().get(1).impact().contains("the largest kind is producer ids"));
+    assertTrue(detect().get(1).remedy().contains("-Xmx"));
+  }
+
   private void addTopic(String name, int leader, List<Integer> replicas, List<Integer> isr) {
     Metadata.Response.Partition partition =
         new Metadata.Response.Partition((short) 0, 0, leader, 0, replicas, isr, List.of());
@@ -207,7 +233,7 @@ class ClusterProblemDetectorTest {
             hanging,
             lags);
     return ClusterProblemDetector.detect(
-        new ClusterHealthSnapshot(kafka, null, ensemble, true, List.of()));
+        new ClusterHealthSnapshot(kafka, null, ensemble, state, true, List.of()));
   }
 
   private List<String> findings() {

@@ -16,6 +16,8 @@ import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.alerts.WebhookReceiver;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
@@ -28,9 +30,11 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.AbortTransactionSpec;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -84,21 +88,7 @@ class OverviewConsoleRoutesTest {
       assertEquals(1, empty.at("/kafka/controllerId").asInt());
       assertEquals("STANDALONE", empty.at("/ensemble/members/0/role").asText());
 
-      BrokerConfig second =
-          BrokerConfig.of(
-              Map.of(
-                  "broker.id",
-                  "2",
-                  "listeners",
-                  "CLIENT://127.0.0.1:" + FreePorts.free(),
-                  "listener.security.protocol.map",
-                  "CLIENT:PLAINTEXT",
-                  "inter.broker.listener.name",
-                  "CLIENT",
-                  "log.dirs",
-                  directory.resolve("second").toString(),
-                  "zookeeper.connect",
-                  node.zooKeeperConnect()));
+      BrokerConfig second = secondBroker(node, Map.of());
       try (Node broker = Node.start(null, second)) {
         NewTopic strict = new NewTopic("strict", Map.of(0, List.of(1, 2)));
         strict.configs(Map.of("min.insync.replicas", "2"));
@@ -212,6 +202,60 @@ class OverviewConsoleRoutesTest {
   }
 
   @Test
+  void downloadedPlanRepairsAnInternalTopicWithOneReplica() throws Exception {
+    try (WebConsoleTestNode node = WebConsoleTestNode.open(directory, Map.of());
+        Admin admin = node.admin()) {
+      createTopic(admin, "invoices");
+      commit(admin, "billing", 0);
+      WebConsoleTestClient console = node.client();
+      assertEquals(List.of(), problemKinds(console));
+
+      try (Node broker = Node.start(null, secondBroker(node, Map.of()))) {
+        awaitProblems(console, "UNREPLICATED_INTERNAL_TOPIC");
+        String link = "/topics/__consumer_offsets/replication-plan";
+        console.get("/").expectText(link);
+        JsonNode move = console.get(link).expect(200).json().at("/partitions/0");
+        assertEquals("[1,2]", move.get("replicas").toString());
+        TopicPartition partition =
+            new TopicPartition(move.get("topic").asText(), move.get("partition").asInt());
+        admin
+            .alterPartitionReassignments(
+                Map.of(partition, Optional.of(new NewPartitionReassignment(List.of(1, 2)))))
+            .all()
+            .get();
+        awaitProblems(console);
+      }
+    }
+  }
+
+  @Test
+  void brokerThatIsNotTheSenderAlertsAboutItsOwnHeap() throws Exception {
+    try (WebhookReceiver webhook = new WebhookReceiver();
+        WebConsoleTestNode node = WebConsoleTestNode.open(directory, Map.of());
+        Node broker =
+            Node.start(
+                null,
+                secondBroker(
+                    node,
+                    Map.of(
+                        CONSOLE + "listener", "127.0.0.1:" + FreePorts.free(),
+                        CONSOLE + "history.interval.ms", "1000",
+                        CONSOLE + "alert.webhook.url", webhook.url(),
+                        CONSOLE + "alert.problems", "state_filling",
+                        CONSOLE + "alert.hold.ms", "0")))) {
+      try (StateBudget.Account flood = StateBudget.PROCESS.open(StateKind.GROUPS)) {
+        flood.set(StateBudget.PROCESS.limit() * 3 / 4);
+
+        JsonNode firing = webhook.take().body();
+        assertEquals("state_filling:broker 2", firing.get("id").asText());
+        assertTrue(firing.get("impact").asText().contains("the largest kind is groups"));
+        node.client().get("/").expectText("of the state budget of broker 1");
+      }
+      assertEquals("resolved", webhook.take().body().get("status").asText());
+    }
+  }
+
+  @Test
   void wrongAdvertisedAddressIsReported() throws Exception {
     String closedPort = "127.0.0.1:" + FreePorts.free();
     try (WebConsoleTestNode node =
@@ -245,6 +289,17 @@ class OverviewConsoleRoutesTest {
 
       assertEquals("kafka_unreachable", webhook.take().body().get("id").asText());
     }
+  }
+
+  private BrokerConfig secondBroker(WebConsoleTestNode first, Map<String, String> extra) {
+    Map<String, String> config = new HashMap<>(extra);
+    config.put("broker.id", "2");
+    config.put("listeners", "CLIENT://127.0.0.1:" + FreePorts.free());
+    config.put("listener.security.protocol.map", "CLIENT:PLAINTEXT");
+    config.put("inter.broker.listener.name", "CLIENT");
+    config.put("log.dirs", directory.resolve("second").toString());
+    config.put("zookeeper.connect", first.zooKeeperConnect());
+    return BrokerConfig.of(config);
   }
 
   private static void awaitProblems(WebConsoleTestClient console, String... kinds)
