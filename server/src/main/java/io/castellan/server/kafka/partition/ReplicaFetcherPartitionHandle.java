@@ -119,7 +119,9 @@ public final class ReplicaFetcherPartitionHandle {
 
   /** Handles OFFSET_MOVED_TO_TIERED_STORAGE. */
   public void onMovedToTieredStorage(Consumer<NextReplicaFetcherStep> callback) {
-    partition.executor().execute(task(FollowerPartitionReplicator::onMovedToTieredStorage, callback));
+    partition
+        .executor()
+        .execute(task(FollowerPartitionReplicator::onMovedToTieredStorage, callback));
   }
 
   private void run(Runnable task) {
