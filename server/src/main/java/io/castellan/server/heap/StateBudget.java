@@ -1,10 +1,13 @@
 package io.castellan.server.heap;
 
+import io.castellan.server.heap.StateBudget.Scope;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -72,7 +75,17 @@ public final class StateBudget {
 
   /** Opens an empty account. Its owner closes it when it drops the state. */
   public Account open(StateKind kind) {
-    return new Account(kind);
+    return new Account(kind, null);
+  }
+
+  /** Opens a scope for the accounts of one server. */
+  public Scope scope() {
+    return new Scope();
+  }
+
+  /** Returns a scope that admits everything and is counted nowhere else. */
+  public static Scope unlimited() {
+    return new StateBudget(Long.MAX_VALUE).scope();
   }
 
   public long limit() {
@@ -155,14 +168,49 @@ public final class StateBudget {
     }
   }
 
+  /**
+   * The accounts of one server, whose owners just stop with their threads. Closing the scope
+   * afterwards returns all their bytes. Thread-safe.
+   */
+  public final class Scope implements AutoCloseable {
+    private final Map<StateKind, AtomicLong> held = new ConcurrentHashMap<>();
+    private volatile boolean closed;
+
+    private Scope() {}
+
+    public StateBudget budget() {
+      return StateBudget.this;
+    }
+
+    /** See {@link StateBudget#open}. */
+    public Account open(StateKind kind) {
+      return new Account(kind, this);
+    }
+
+    private void add(StateKind kind, long delta) {
+      if (!closed) {
+        held.computeIfAbsent(kind, unused -> new AtomicLong()).addAndGet(delta);
+        StateBudget.this.add(kind, delta);
+      }
+    }
+
+    @Override
+    public void close() {
+      closed = true;
+      held.forEach((kind, bytes) -> StateBudget.this.add(kind, -bytes.getAndSet(0)));
+    }
+  }
+
   /** What one owner holds of one kind of state. Belongs to that owner's thread. */
   public final class Account implements AutoCloseable {
     private final StateKind kind;
+    private final @Nullable Scope scope;
     private long bytes;
     private boolean closed;
 
-    private Account(StateKind kind) {
+    private Account(StateKind kind, @Nullable Scope scope) {
       this.kind = kind;
+      this.scope = scope;
     }
 
     /** See {@link StateBudget#admitsNew}. */
@@ -179,7 +227,11 @@ public final class StateBudget {
     public void add(long delta) {
       if (delta != 0 && !closed) {
         bytes += delta;
-        StateBudget.this.add(kind, delta);
+        if (scope == null) {
+          StateBudget.this.add(kind, delta);
+        } else {
+          scope.add(kind, delta);
+        }
       }
     }
 
