@@ -10,6 +10,11 @@ import org.jspecify.annotations.Nullable;
  * @param value the serialized value, including its leading version; null for a tombstone
  */
 public record CoordinatorRecord(byte[] key, byte @Nullable [] value) {
+  /** Returns the heap that a record of this size holds until its transaction ends. */
+  public static long pendingBytes(int keyBytes, byte @Nullable [] value) {
+    return 240L + keyBytes + (value == null ? 0 : value.length);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof CoordinatorRecord that

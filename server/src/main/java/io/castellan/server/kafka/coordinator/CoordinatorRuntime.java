@@ -178,7 +178,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
                 () -> {
                   if (isCurrent(context, generation)) {
                     activate(context, loadResult, outcome);
-                  }
+                  } else { loadResult.shard().onUnloaded(now(context), new CoordinatorResult()); }
                 });
     if (loadResult.error() == ErrorCode.NONE && loadResult.shard().waitsForReplicas()) {
       shardLog.awaitReplication(context.partition, onLoaded);
@@ -201,7 +201,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     CoordinatorLoader logLoader = loadResult.loader();
     CoordinatorResult out = new CoordinatorResult();
     if (outcome != ErrorCode.NONE || !tryInitialize(context, loadResult, out)) {
-      scheduleReload(context, outcome);
+      shard.onUnloaded(now(context), new CoordinatorResult()); scheduleReload(context, outcome);
       return;
     }
     context.loading = false;
@@ -430,7 +430,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
             marker.producerId, marker.offset, marker.committed, sink);
     if (count > 0) {
       shard.onTransactionCommitted(now(context));
-    }
+    } shard.onTransactionEnded();
   }
 
   private void run(PartitionContext context, Task<S> task, Consumer<ErrorCode> onError) {

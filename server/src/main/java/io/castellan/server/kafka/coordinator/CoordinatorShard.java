@@ -48,9 +48,12 @@ public interface CoordinatorShard {
   /** Called after the records of a committed transaction have been {@link #replay replayed}. */
   void onTransactionCommitted(long nowMs);
 
+  /** Called after every commit or abort marker. */
+  default void onTransactionEnded() {}
+
   /**
-   * Called when the shard is unloaded, usually after a leader change. Must fail all waiting
-   * requests.
+   * Called when the shard is unloaded, usually after a leader change, or when its load is
+   * abandoned. Must fail all waiting requests.
    */
   void onUnloaded(long nowMs, CoordinatorResult out);
 

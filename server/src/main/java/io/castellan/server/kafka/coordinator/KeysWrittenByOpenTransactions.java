@@ -10,4 +10,9 @@ public interface KeysWrittenByOpenTransactions {
 
   /** Returns a live view of the keys whose value changes if an open transaction commits. */
   Set<Bytes> keys();
+
+  /** Returns the heap that the records of the open transactions hold. */
+  default long heapBytes() {
+    return 0;
+  }
 }

@@ -55,6 +55,8 @@ final class PendingTransactionalRecords implements KeysWrittenByOpenTransactions
    */
   private final Map<Bytes, KeyState> keys = new HashMap<>();
 
+  private long heapBytes;
+
   /** Buffers a record of an open transaction. */
   void add(long producerId, long offset, CoordinatorRecord record, long timestampMs) {
     add(producerId, offset, Bytes.wrap(record.key()), record.value(), timestampMs);
@@ -70,6 +72,7 @@ final class PendingTransactionalRecords implements KeysWrittenByOpenTransactions
       long producerId, long offset, Bytes keyBytes, byte @Nullable [] value, long timestampMs) {
     KeyState key = keys.computeIfAbsent(keyBytes, KeyState::new);
     key.pending++;
+    heapBytes += CoordinatorRecord.pendingBytes(keyBytes.size(), value);
     key.pendingOffset = offset;
     byProducer
         .computeIfAbsent(producerId, id -> new ArrayDeque<>())
@@ -92,6 +95,11 @@ final class PendingTransactionalRecords implements KeysWrittenByOpenTransactions
     if (key.appliedOffset >= key.pendingOffset) {
       keys.remove(key.keyBytes, key);
     }
+  }
+
+  @Override
+  public long heapBytes() {
+    return heapBytes;
   }
 
   @Override
@@ -118,6 +126,7 @@ final class PendingTransactionalRecords implements KeysWrittenByOpenTransactions
     while (!pending.isEmpty() && pending.element().offset < markerOffset) {
       PendingRecord record = pending.remove();
       KeyState key = record.key;
+      heapBytes -= CoordinatorRecord.pendingBytes(key.keyBytes.size(), record.value);
       if (committed && record.offset > key.appliedOffset) {
         markApplied(key, record.offset);
         count++;
