@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.broker;
 
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -24,6 +26,7 @@ final class BrokerResourceManager implements AutoCloseable {
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final ReverseOrderResourceCloser maintenance = new ReverseOrderResourceCloser();
   private final CompletableFuture<Void> killed = new CompletableFuture<>();
+  private final Scope state = StateBudget.PROCESS.scope();
   private final Lane maintenanceLane;
   private @Nullable LogManager logManager;
 
@@ -37,6 +40,11 @@ final class BrokerResourceManager implements AutoCloseable {
     this.maintenanceLane =
         maintenance.add(new Lane("log-maintenance", LANE_CAPACITY, clock, this.onFailure));
     maintenanceLane.start();
+  }
+
+  /** Returns the scope for the accounts of state that ends with the broker. */
+  Scope state() {
+    return state;
   }
 
   Clock clock() {
@@ -121,5 +129,6 @@ final class BrokerResourceManager implements AutoCloseable {
   public void close() {
     maintenance.close();
     resources.close();
+    state.close();
   }
 }

@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.broker;
 
+import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.LoadGuard;
 import org.slf4j.LoggerFactory;
 import org.slf4j.Logger;
 import java.nio.file.DirectoryIteratorException;
@@ -40,7 +43,7 @@ final class CoordinatorRuntimeManager {
 
   private final MetadataCache metadataCache;
   private final HostedPartitionRegistry partitions;
-  private final LaneGroup lanes;
+  private final LaneGroup lanes; private final Scope state; private final LoadGuard loadGuard;
 
   /** The lane that schedules the trimming of the coordinators' logs. */
   private final Lane maintenanceLane;
@@ -52,7 +55,7 @@ final class CoordinatorRuntimeManager {
       BrokerResourceManager runtime, MetadataCache metadataCache, BrokerStorageLayer storage) {
     BrokerThreadCounts sizing = storage.sizing();
     this.metadataCache = metadataCache;
-    this.partitions = storage.partitions();
+    this.partitions = storage.partitions(); this.state = runtime.state(); this.loadGuard = new LoadGuard(state.budget(), this::storedBytes);
     this.lanes = runtime.startLanes("shard", sizing.coordinatorLanes());
     this.maintenanceLane = runtime.startLane("shard-maintenance");
     List<LogDirectory> online = storage.directories().online();
@@ -78,7 +81,19 @@ final class CoordinatorRuntimeManager {
     }
   }
 
-  MetadataCache metadataCache() {
+  Scope state() { return state; }
+
+LoadGuard loadGuard() { return loadGuard; }
+
+private long storedBytes() {
+ long bytes = 0;
+ for (String topic : List.of(TopicNames.CONSUMER_OFFSETS, TopicNames.TRANSACTION_STATE, TopicNames.SHARE_GROUP_STATE)) {
+  for (ThreadSafePartitionFacade partition : partitions.ofTopic(topic)) { bytes += partition.view().sizeInBytes(); }
+ }
+ return bytes;
+}
+
+MetadataCache metadataCache() {
     return metadataCache;
   }
 

@@ -150,7 +150,9 @@ final class GroupCoordinatorService {
                     groupFactories,
                     counts,
                     newGroupCheck,
-                    metadataLimiter),
+                    metadataLimiter,
+                    host.state(),
+                    host.loadGuard()),
             new PartitionBackedCoordinatorLog(
                 ConsumerOffsetsTopic.NAME,
                 host.partitions(),

@@ -79,7 +79,9 @@ final class ShareCoordinatorAndManagerFactory implements AutoCloseable {
     this.runtime =
         host.createRuntime(
             ShareGroupStateTopic.NAME,
-            () -> new ShareCoordinatorShard(state.updatesPerSnapshot()),
+            () ->
+                new ShareCoordinatorShard(
+                    state.updatesPerSnapshot(), host.state(), host.loadGuard()),
             log,
             Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
     this.shards =

@@ -71,7 +71,11 @@ final class TransactionCoordinatorService {
             TransactionStateTopic.NAME,
             () ->
                 new TransactionCoordinatorShard(
-                    settings, markers, this::isTransactionVersionFinalized),
+                    settings,
+                    markers,
+                    this::isTransactionVersionFinalized,
+                    host.state(),
+                    host.loadGuard()),
             log,
             Compression.NONE);
     this.shards =

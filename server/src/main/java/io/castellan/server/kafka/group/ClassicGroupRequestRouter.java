@@ -58,7 +58,11 @@ public final class ClassicGroupRequestRouter {
       convertToClassicGroup(entry, nowMs, out);
     }
     if (entry.group instanceof ClassicGroup group) {
-      if (metadataBudget.admit(group, request)) {
+      if (!groups.budget().admitsMembers(entry, group.memberGrowth(request))) {
+        out.respond(
+            callback,
+            ClassicJoinGroupResult.forError(ErrorCode.GROUP_MAX_SIZE_REACHED, request.memberId()));
+      } else if (metadataBudget.admit(group, request)) {
         group.join(request, callback, nowMs, out);
         metadataBudget.update();
       } else {
@@ -107,7 +111,11 @@ public final class ClassicGroupRequestRouter {
       CoordinatorResult out) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null && entry.group instanceof ClassicGroup group) {
-      group.sync(request, withRebalanceMetric(group, request, callback), nowMs, out);
+      if (groups.budget().admitsMembers(entry, group.memberGrowth(request))) {
+        group.sync(request, withRebalanceMetric(group, request, callback), nowMs, out);
+      } else {
+        out.respond(callback, ClassicSyncGroupResult.forError(ErrorCode.GROUP_MAX_SIZE_REACHED));
+      }
       groups.schedule(entry);
     } else if (entry != null && entry.group instanceof ConsumerGroup group) {
       out.respond(callback, group.classicMembers().sync(request, nowMs));

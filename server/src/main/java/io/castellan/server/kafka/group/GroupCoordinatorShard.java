@@ -2,6 +2,9 @@ package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
@@ -32,11 +35,12 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   private final ClassicGroupRequestRouter classic;
   private final JoinGroupMetadataMemoryLimiter.Account metadataBudget;
   private final GroupRecordReplayer replayer;
+  private final GroupBudget stateBudget;
   private final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
   private long nextRetentionCheckMs = Long.MAX_VALUE;
 
   /**
-   * Creates a shard without metrics and without a limit on JoinGroup metadata.
+   * Creates a shard without metrics and without limits on its memory.
    *
    * @param retentionCheckMs {@code offsets.retention.check.interval.ms}
    * @param factories a factory for each enabled group type other than classic
@@ -51,7 +55,9 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
         factories,
         GroupMetricsListener.NOOP,
         () -> ErrorCode.NONE,
-        new JoinGroupMetadataMemoryLimiter(Long.MAX_VALUE, bytes -> 0));
+        new JoinGroupMetadataMemoryLimiter(Long.MAX_VALUE, bytes -> 0),
+        StateBudget.unlimited(),
+        LoadGuard.NONE);
   }
 
   /**
@@ -67,16 +73,19 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Map<GroupKind, ModernGroup.Factory> factories,
       GroupMetricsListener metrics,
       Supplier<ErrorCode> creationCheck,
-      JoinGroupMetadataMemoryLimiter budget) {
+      JoinGroupMetadataMemoryLimiter budget,
+      Scope scope,
+      LoadGuard loadGuard) {
+    this.stateBudget = new GroupBudget(scope);
     this.retentionCheckMs = retentionCheckMs;
     this.creationCheck = creationCheck;
     GroupCoordinatorOptions options = classicFactory.options();
-    this.groups = new GroupRegistry(classicFactory, factories);
-    this.commits = new OffsetCommitManager(groups, options, metrics);
+    this.groups = new GroupRegistry(classicFactory, factories, stateBudget);
+    this.commits = new OffsetCommitManager(groups, pending, options, metrics);
     this.deletions = new GroupDeletionManager(groups, pending, options, metrics);
     this.metadataBudget = budget.new Account(groups);
     this.classic = new ClassicGroupRequestRouter(groups, metrics, metadataBudget);
-    this.replayer = new GroupRecordReplayer(groups);
+    this.replayer = new GroupRecordReplayer(groups, loadGuard);
   }
 
   // ---- member requests ----
@@ -140,6 +149,11 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       return;
     }
     GroupAndCommittedOffsets entry = groups.put(group);
+    if (previous == null && !stateBudget.admitsState(entry, 0)) {
+      groups.remove(entry);
+      onError.accept(ErrorCode.GROUP_MAX_SIZE_REACHED);
+      return;
+    }
     action.run(group);
     if (!group.hasRecords()) {
       // The new group's first member was rejected, so undo the creation of the group.
@@ -261,6 +275,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       long nowMs,
       CoordinatorResult out) {
     pending.track(pendingKeys);
+    stateBudget.setPendingOffsets(pending.heapBytes());
     replayer.finish(nowMs, out);
     groups.all().forEach(groups::schedule);
     nextRetentionCheckMs = nowMs + retentionCheckMs;
@@ -269,6 +284,11 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   @Override
   public void onTransactionCommitted(long nowMs) {
     replayer.finishTransaction(nowMs);
+  }
+
+  @Override
+  public void onTransactionEnded() {
+    stateBudget.setPendingOffsets(pending.heapBytes());
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -191,7 +192,8 @@ final class GroupDeletionManager {
   private void removeOffsets(String groupId, Collection<TopicPartition> partitions) {
     GroupAndCommittedOffsets entry = groups.get(groupId);
     if (entry != null) {
-      partitions.forEach(entry.offsets::remove);
+      partitions.forEach(entry::removeOffset);
+      groups.count(entry);
     }
   }
 
@@ -206,7 +208,32 @@ final class GroupDeletionManager {
     if (records.isEmpty()) {
       callback.onCommitted(ErrorCode.NONE, nowMs, out);
     } else {
-      out.append(records, callback);
+      append(records, callback, out);
+    }
+  }
+
+  /**
+   * Appends tombstones in as many batches as they need, so that a group of any size can be deleted.
+   * The callback runs after the last batch, with the first error.
+   */
+  private static void append(
+      List<CoordinatorRecord> records,
+      CoordinatorResult.CommitCallback callback,
+      CoordinatorResult out) {
+    List<List<CoordinatorRecord>> batches = GroupStateWriteQueue.splitIntoBatches(records);
+    int[] remaining = {batches.size()};
+    ErrorCode[] firstError = {ErrorCode.NONE};
+    for (List<CoordinatorRecord> batch : batches) {
+      out.append(
+          batch,
+          (error, nowMs, next) -> {
+            if (firstError[0] == ErrorCode.NONE) {
+              firstError[0] = error;
+            }
+            if (--remaining[0] == 0) {
+              callback.onCommitted(firstError[0], nowMs, next);
+            }
+          });
     }
   }
 
@@ -319,14 +346,15 @@ final class GroupDeletionManager {
       Collection<TopicPartition> partitions,
       DeletionCallback callback,
       CoordinatorResult out) {
-    out.append(
+    append(
         tombstones(groupId, partitions),
         (error, laterMs, next) -> {
           if (error == ErrorCode.NONE) {
             removeOffsets(groupId, partitions);
             callback.onDeleted(laterMs, next);
           }
-        });
+        },
+        out);
   }
 
   private static List<String> topics(Collection<TopicPartition> partitions) {

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.group;
 
+import io.castellan.server.heap.HeapSize;
+import io.castellan.server.heap.LoadGuard;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicGroupRecordSerde;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
@@ -25,11 +27,24 @@ final class GroupRecordReplayer {
       new EnumMap<>(GroupKind.class);
   private final OffsetCommitRecordReplayer storedOffsets = new OffsetCommitRecordReplayer();
 
-  GroupRecordReplayer(GroupRegistry groups) {
+  /** Replaced once the log is loaded, when only committed transactions are replayed. */
+  private LoadGuard loadGuard;
+
+  private long storedGroupBytes;
+
+  GroupRecordReplayer(GroupRegistry groups, LoadGuard loadGuard) {
     this.groups = groups;
+    this.loadGuard = loadGuard;
   }
 
   void replay(ByteBuffer key, @Nullable ByteBuffer value) {
+    int recordBytes = key.remaining() + (value == null ? 0 : value.remaining());
+    apply(key, value);
+    groups.budget().setLoading(storedGroupBytes + storedOffsets.heapBytes());
+    loadGuard.onRecord(recordBytes);
+  }
+
+  private void apply(ByteBuffer key, @Nullable ByteBuffer value) {
     short version = key.getShort();
     if (version >= 0 && version <= OffsetCommitRecordSerde.LAST_KEY_VERSION) {
       storedOffsets.replay(version, key, value);
@@ -49,15 +64,27 @@ final class GroupRecordReplayer {
     // member id.
     String groupId = readString(in);
     if (kind != GroupKind.CLASSIC) {
-      modernGroups
-          .computeIfAbsent(kind, unused -> new HashMap<>())
-          .computeIfAbsent(groupId, id -> groups.create(id, kind))
-          .load(version, in.isReadable() ? readString(in) : "", valueBuffer);
+      Map<String, ModernGroup> ofKind =
+          modernGroups.computeIfAbsent(kind, unused -> new HashMap<>());
+      ModernGroup group = ofKind.computeIfAbsent(groupId, id -> groups.create(id, kind));
+      long before = bytes(group);
+      group.load(version, in.isReadable() ? readString(in) : "", valueBuffer);
+      storedGroupBytes += bytes(group) - before;
+      if (!group.hasRecords()) {
+        ofKind.remove(groupId);
+      }
     } else if (valueBuffer == null) {
-      storedGroups.remove(groupId);
+      storedGroupBytes -= HeapSize.of(storedGroups.remove(groupId));
     } else {
-      storedGroups.put(groupId, ClassicGroupRecordSerde.readGroup(groupId, valueBuffer));
+      PersistedClassicGroup stored = ClassicGroupRecordSerde.readGroup(groupId, valueBuffer);
+      storedGroupBytes += HeapSize.of(stored) - HeapSize.of(storedGroups.put(groupId, stored));
     }
+  }
+
+  private static long bytes(ModernGroup group) {
+    return group.hasRecords()
+        ? HeapSize.ofString(group.id()) + group.heapBytes() + group.memberBytes()
+        : 0;
   }
 
   private static String readString(ByteBuf in) {
@@ -66,7 +93,12 @@ final class GroupRecordReplayer {
 
   /** Installs the replayed groups and offsets in the shard once the log is fully loaded. */
   void finish(long nowMs, CoordinatorResult out) {
-    storedGroups.values().forEach(stored -> groups.restore(stored, nowMs, out));
+    groups.budget().setLoading(0);
+    loadGuard.restart();
+    for (PersistedClassicGroup stored : storedGroups.values()) {
+      groups.restore(stored, nowMs, out);
+      loadGuard.check();
+    }
     modernGroups
         .values()
         .forEach(
@@ -87,6 +119,7 @@ final class GroupRecordReplayer {
                           }
                         }));
     finishTransaction(nowMs);
+    loadGuard = LoadGuard.NONE;
   }
 
   /**
@@ -95,7 +128,14 @@ final class GroupRecordReplayer {
    */
   void finishTransaction(long nowMs) {
     storedOffsets.drainTo(
-        (groupId, offsets) -> groups.getOrCreate(groupId, nowMs).addOffsets(offsets));
+        (groupId, offsets) -> {
+          GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
+          entry.addOffsets(offsets);
+          groups.count(entry);
+          loadGuard.check();
+        });
+    storedGroupBytes = 0;
+    groups.budget().setLoading(0);
     modernGroups.clear();
     storedGroups.clear();
   }

@@ -7,10 +7,12 @@ import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.ModernGroup;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.PriorityQueue;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,17 +23,19 @@ final class GroupRegistry {
   private final ClassicGroupFactory classicFactory;
   private final Map<GroupKind, ModernGroup.Factory> factories;
   private final Map<String, GroupAndCommittedOffsets> groups = new HashMap<>();
-  private final PriorityQueue<TimerEntry> timers = new PriorityQueue<>();
+  private final GroupBudget budget;
 
-  private record TimerEntry(long timeMs, GroupAndCommittedOffsets entry)
-      implements Comparable<TimerEntry> {
-    @Override
-    public int compareTo(TimerEntry other) {
-      return Long.compare(timeMs, other.timeMs);
-    }
-  }
+  /** A sorted set rather than a heap, so that a deleted group does not stay until its deadline. */
+  private final NavigableSet<GroupAndCommittedOffsets> timers =
+      new TreeSet<>(
+          Comparator.<GroupAndCommittedOffsets>comparingLong(entry -> entry.timerDeadlineMs)
+              .thenComparing(entry -> entry.group.id()));
 
-  GroupRegistry(ClassicGroupFactory classicFactory, Map<GroupKind, ModernGroup.Factory> factories) {
+  GroupRegistry(
+      ClassicGroupFactory classicFactory,
+      Map<GroupKind, ModernGroup.Factory> factories,
+      GroupBudget budget) {
+    this.budget = budget;
     this.classicFactory = classicFactory;
     this.factories = factories;
   }
@@ -59,7 +63,7 @@ final class GroupRegistry {
 
   void restore(PersistedClassicGroup stored, long nowMs, CoordinatorResult out) {
     ClassicGroup group = classicFactory.restore(stored, nowMs);
-    put(group);
+    budget.count(put(group));
     group.onLoaded(classicFactory.options().maxMembers(), nowMs, out);
   }
 
@@ -103,12 +107,30 @@ final class GroupRegistry {
           public void replaceWith(Group successor) {
             schedule(put(successor));
           }
+
+          @Override
+          public boolean admitsMembers(long bytes) {
+            GroupAndCommittedOffsets entry = groups.get(groupId);
+            if (entry == null) {
+              return false;
+            }
+            if (entry.countedBytes > 0) {
+              // Earlier operations of the same log write are not counted yet.
+              budget.count(entry);
+            }
+            return budget.admitsMembers(entry, bytes);
+          }
         });
   }
 
   /** Removes a group with its committed offsets, and returns whether it was in the registry. */
   boolean remove(GroupAndCommittedOffsets entry) {
-    return groups.remove(entry.group.id(), entry);
+    if (!groups.remove(entry.group.id(), entry)) {
+      return false;
+    }
+    cancelTimer(entry);
+    budget.release(entry);
+    return true;
   }
 
   /**
@@ -122,43 +144,58 @@ final class GroupRegistry {
   void clear() {
     groups.clear();
     timers.clear();
+    budget.close();
   }
 
   /**
-   * Schedules the group's timer. Must be called after anything that may have changed its next
-   * deadline.
+   * Schedules the group's timer and counts its size. Must be called after anything that may have
+   * changed either.
    */
   void schedule(GroupAndCommittedOffsets entry) {
     schedule(entry, entry.group.wakeAtMs());
   }
 
   private void schedule(GroupAndCommittedOffsets entry, long wakeAtMs) {
-    if (wakeAtMs < entry.timerDeadlineMs) {
+    if (count(entry) && wakeAtMs < entry.timerDeadlineMs) {
+      cancelTimer(entry);
       entry.timerDeadlineMs = wakeAtMs;
-      timers.add(new TimerEntry(wakeAtMs, entry));
+      timers.add(entry);
     }
+  }
+
+  private void cancelTimer(GroupAndCommittedOffsets entry) {
+    if (entry.timerDeadlineMs != Long.MAX_VALUE) {
+      timers.remove(entry);
+      entry.timerDeadlineMs = Long.MAX_VALUE;
+    }
+  }
+
+  /** Counts the group's size if it is still registered, and returns whether it is. */
+  boolean count(GroupAndCommittedOffsets entry) {
+    boolean registered = groups.get(entry.group.id()) == entry;
+    if (registered) {
+      budget.count(entry);
+    }
+    return registered;
+  }
+
+  GroupBudget budget() {
+    return budget;
   }
 
   /** Returns the time at which {@link #onTime} must next be called. */
   long wakeAtMs() {
-    TimerEntry first = timers.peek();
-    return first == null ? Long.MAX_VALUE : first.timeMs;
+    return timers.isEmpty() ? Long.MAX_VALUE : timers.first().timerDeadlineMs;
   }
 
   void onTime(long nowMs, CoordinatorResult out) {
-    TimerEntry due;
-    while ((due = timers.peek()) != null && due.timeMs <= nowMs) {
-      timers.poll();
-      GroupAndCommittedOffsets entry = due.entry;
-      if (entry.timerDeadlineMs == due.timeMs) {
-        // Fire the timer only if this queue entry matches the group's current deadline. Other
-        // entries are stale, because the group was rescheduled after they were queued.
-        entry.timerDeadlineMs = Long.MAX_VALUE;
-        entry.group.onTime(nowMs, out);
-        // Schedule the group's next timer at least 1 ms ahead, so that a group with very short
-        // client timeouts cannot monopolize the lane.
-        schedule(entry, Math.max(entry.group.wakeAtMs(), nowMs + 1));
-      }
+    while (!timers.isEmpty() && wakeAtMs() <= nowMs) {
+      GroupAndCommittedOffsets entry = timers.first();
+      cancelTimer(entry);
+      entry.group.onTime(nowMs, out);
+      // Schedule the group's next timer at least 1 ms ahead, so that a group with very short
+      // client timeouts cannot monopolize the lane.
+      schedule(entry, Math.max(entry.group.wakeAtMs(), nowMs + 1));
     }
   }
 }

@@ -28,11 +28,16 @@ final class OffsetCommitManager {
   private final int maxKeyBytes = KafkaRequestResourceLimits.get().client().maxCopiedBytes();
 
   private final GroupRegistry groups;
+  private final PendingTransactionalOffsets pending;
   private final GroupCoordinatorOptions options;
   private final GroupMetricsListener metrics;
 
   OffsetCommitManager(
-      GroupRegistry groups, GroupCoordinatorOptions options, GroupMetricsListener metrics) {
+      GroupRegistry groups,
+      PendingTransactionalOffsets pending,
+      GroupCoordinatorOptions options,
+      GroupMetricsListener metrics) {
+    this.pending = pending;
     this.groups = groups;
     this.options = options;
     this.metrics = metrics;
@@ -49,7 +54,12 @@ final class OffsetCommitManager {
       Consumer<List<ErrorCode>> callback,
       long nowMs,
       CoordinatorResult out) {
-    OffsetCommitPartitionValidator validator = validateCommit(groups.get(groupId), request, nowMs);
+    GroupAndCommittedOffsets existing = groups.get(groupId);
+    OffsetCommitPartitionValidator validator = validateCommit(existing, request, nowMs);
+    GroupAndCommittedOffsets entry =
+        existing != null ? existing : groups.getOrCreate(groupId, nowMs);
+    long growth = growth(entry, request);
+    boolean mayGrow = groups.budget().admitsState(entry, growth);
     List<CoordinatorRecord> records = new ArrayList<>();
     long[] keyBytes = {0};
     List<ErrorCode> errors =
@@ -63,6 +73,9 @@ final class OffsetCommitManager {
               if (tooLarge(offset.committed().metadata())) {
                 return ErrorCode.OFFSET_METADATA_TOO_LARGE;
               }
+              if (!mayGrow && entry.growth(offset.partition(), offset.committed()) > 0) {
+                return ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
+              }
               if (keyBytes[0] <= maxKeyBytes) {
                 CoordinatorRecord record =
                     OffsetCommitRecordSerde.offsetRecord(
@@ -72,18 +85,23 @@ final class OffsetCommitManager {
               }
               return ErrorCode.NONE;
             });
-    if (keyBytes[0] > maxKeyBytes) {
+    CoordinatorResult.Producer producer = request.producer();
+    long pendingBytes = producer == null ? 0 : pendingBytes(records);
+    if (keyBytes[0] > maxKeyBytes || !groups.budget().admitsPendingOffsets(pendingBytes)) {
       errors.replaceAll(
           error -> error == ErrorCode.NONE ? ErrorCode.INVALID_COMMIT_OFFSET_SIZE : error);
       records.clear();
     }
     if (records.isEmpty()) {
+      if (existing == null) {
+        groups.remove(entry);
+      }
       out.respond(callback, errors);
       return;
     }
-    GroupAndCommittedOffsets entry = groups.getOrCreate(groupId, nowMs);
     entry.inFlightCommits.add(request);
-    CoordinatorResult.Producer producer = request.producer();
+    long reservedBytes = mayGrow ? growth : 0;
+    reserve(entry, reservedBytes, pendingBytes);
     CoordinatorResult.CommitCallback whenCommitted =
         (error, laterMs, next) -> {
           entry.inFlightCommits.remove(request);
@@ -99,18 +117,44 @@ final class OffsetCommitManager {
               CommitOffsetsRequest.Offset offset = request.offsets().get(i);
               // If the group was deleted during the append, recreate it, because the log now holds
               // these offsets.
-              groups
-                  .getOrCreate(groupId, laterMs)
-                  .offsets
-                  .put(offset.partition(), offset.committed());
+              GroupAndCommittedOffsets current = groups.getOrCreate(groupId, laterMs);
+              current.putOffset(offset.partition(), offset.committed());
+              if (current != entry) {
+                groups.count(current);
+              }
             }
           }
+          reserve(entry, -reservedBytes, -pendingBytes);
           if (appendError == ErrorCode.NONE) {
             metrics.onOffsetsCommitted(records.size());
           }
           next.respond(callback, errors);
         };
     out.append(records, producer, whenCommitted);
+  }
+
+  private static long growth(GroupAndCommittedOffsets entry, CommitOffsetsRequest request) {
+    long bytes = 0;
+    for (CommitOffsetsRequest.Offset offset : request.offsets()) {
+      bytes += entry.growth(offset.partition(), offset.committed());
+    }
+    return bytes;
+  }
+
+  private static long pendingBytes(List<CoordinatorRecord> records) {
+    return records.stream()
+        .mapToLong(record -> CoordinatorRecord.pendingBytes(record.key().length, record.value()))
+        .sum();
+  }
+
+  /**
+   * Counts a commit while it is in flight, so that concurrent commits cannot share the same room.
+   */
+  private void reserve(GroupAndCommittedOffsets entry, long offsetBytes, long pendingBytes) {
+    entry.reserve(offsetBytes);
+    groups.count(entry);
+    pending.reserve(pendingBytes);
+    groups.budget().setPendingOffsets(pending.heapBytes());
   }
 
   private static OffsetCommitPartitionValidator validateCommit(

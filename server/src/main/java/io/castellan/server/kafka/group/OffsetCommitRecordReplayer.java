@@ -1,7 +1,9 @@
 package io.castellan.server.kafka.group;
 
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
@@ -39,6 +41,7 @@ final class OffsetCommitRecordReplayer {
   private final CachedStringReader groups = new CachedStringReader();
   private final CachedStringReader topics = new CachedStringReader();
   private final CachedStringReader metadataStrings = new CachedStringReader();
+  private long heapBytes;
 
   /**
    * Reads strings from records. If a string has the same bytes as the previous one, the previous
@@ -90,13 +93,35 @@ final class OffsetCommitRecordReplayer {
 
   private void replay(String group, TopicPartition partition, @Nullable ByteBuffer value) {
     CommittedOffset offset = value == null ? null : read(value);
-    Map<TopicPartition, CommittedOffset> offsets =
-        byGroup.computeIfAbsent(group, id -> new HashMap<>());
-    if (offset == null) {
-      offsets.remove(partition);
-    } else {
-      offsets.put(partitions.computeIfAbsent(partition, same -> same), offset);
+    Map<TopicPartition, CommittedOffset> offsets = byGroup.get(group);
+    if (offsets == null) {
+      offsets = new HashMap<>();
+      byGroup.put(group, offsets);
+      heapBytes += groupBytes(group);
     }
+    CommittedOffset before =
+        offset == null
+            ? offsets.remove(partition)
+            : offsets.put(partitions.computeIfAbsent(partition, same -> same), offset);
+    heapBytes += bytes(partition, offset) - bytes(partition, before);
+    if (offsets.isEmpty()) {
+      // Until it is compacted, the log can name far more deleted groups than the heap holds.
+      byGroup.remove(group);
+      heapBytes -= groupBytes(group);
+    }
+  }
+
+  private static long groupBytes(String group) {
+    return ClassicGroup.EMPTY_BYTES + HeapSize.ofString(group);
+  }
+
+  private static long bytes(TopicPartition partition, @Nullable CommittedOffset offset) {
+    return offset == null ? 0 : GroupBudget.offsetBytes(partition, offset);
+  }
+
+  /** Estimates the heap that the replayed offsets and their groups will hold. */
+  long heapBytes() {
+    return heapBytes;
   }
 
   private CommittedOffset read(ByteBuffer value) {
@@ -119,12 +144,8 @@ final class OffsetCommitRecordReplayer {
    * replayer.
    */
   void drainTo(BiConsumer<String, Map<TopicPartition, CommittedOffset>> sink) {
-    byGroup.forEach(
-        (group, offsets) -> {
-          if (!offsets.isEmpty()) {
-            sink.accept(group, offsets);
-          }
-        });
+    byGroup.forEach(sink);
+    heapBytes = 0;
     byGroup.clear();
     partitions.clear();
   }

@@ -16,6 +16,7 @@ import java.util.function.BiPredicate;
  */
 final class PendingTransactionalOffsets {
   private KeysWrittenByOpenTransactions pendingKeys = KeysWrittenByOpenTransactions.NONE;
+  private long reservedBytes;
 
   /**
    * Stores a live view of the record keys that open transactions have written, from which the
@@ -23,6 +24,15 @@ final class PendingTransactionalOffsets {
    */
   void track(KeysWrittenByOpenTransactions keys) {
     pendingKeys = keys;
+  }
+
+  /** Counts a commit of an open transaction until its append completes. */
+  void reserve(long bytes) {
+    reservedBytes += bytes;
+  }
+
+  long heapBytes() {
+    return reservedBytes + pendingKeys.heapBytes();
   }
 
   /** Returns whether the group has a pending offset for the partition. */

@@ -2,6 +2,8 @@ package io.castellan.server.kafka.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
@@ -40,8 +42,7 @@ class JoinGroupMetadataMemoryLimiterTest {
             60_000,
             Map.of(),
             GroupMetricsListener.NOOP,
-            () -> ErrorCode.NONE,
-            budget);
+            () -> ErrorCode.NONE, budget, StateBudget.unlimited(), LoadGuard.NONE);
     shard.onLoaded(0, KeysWrittenByOpenTransactions.NONE, 0, new CoordinatorResult());
     return shard;
   }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
@@ -28,6 +29,14 @@ import org.jspecify.annotations.Nullable;
  * is never later than the earliest deadline.
  */
 public final class ClassicGroup implements Group {
+  /** The heap that a group without members and offsets holds, with its entry in the shard. */
+  public static final int EMPTY_BYTES = 850;
+
+  /** See {@link HeapSize#ofListedName}, which takes too long for every offset commit. */
+  private static final int NAME_CHAR_BYTES = 4;
+
+  private static final int TOMBSTONE_BYTES = 100;
+
   private final ClassicGroupMetadata group;
   private final ClassicRebalanceJoinPhase rebalance;
   private final ClassicJoinGroupProcessor joinProcessor;
@@ -62,6 +71,7 @@ public final class ClassicGroup implements Group {
       ClassicGroupMember member =
           new ClassicGroupMember(storedMember, stored.protocolName(), nowMs);
       group.members.add(member);
+      group.assignmentBytes += member.assignment.size();
       group.scheduleTimer(member.deadlineMs);
     }
     group.state = stored.members().isEmpty() ? ClassicGroupState.EMPTY : ClassicGroupState.STABLE;
@@ -103,13 +113,54 @@ public final class ClassicGroup implements Group {
    * is the difference between its new and its old metadata.
    */
   public long metadataGrowth(ClassicJoinGroupRequest request) {
-    String instanceId = request.instanceId();
-    ClassicGroupMember existing =
-        instanceId == null
-            ? group.members.get(request.memberId())
-            : group.members.getByInstanceId(instanceId);
+    ClassicGroupMember existing = existingMember(request);
     return request.metadataBytes()
         - (existing == null ? 0 : JoinGroupProtocol.bytes(existing.protocols));
+  }
+
+  private @Nullable ClassicGroupMember existingMember(ClassicJoinGroupRequest request) {
+    String instanceId = request.instanceId();
+    return instanceId == null
+        ? group.members.get(request.memberId())
+        : group.members.getByInstanceId(instanceId);
+  }
+
+  /** Returns how much a join would increase {@link #memberBytes}. */
+  public long memberGrowth(ClassicJoinGroupRequest request) {
+    ClassicGroupMember existing = existingMember(request);
+    long bytes =
+        ClassicGroupMember.heapBytes(request.instanceId(), request.clientId(), request.protocols());
+    return existing == null
+        ? bytes + HeapSize.ofListedName(request.protocolType())
+        : bytes - existing.heapBytes();
+  }
+
+  /**
+   * Returns how much the assignments of a SyncGroup request would increase {@link #memberBytes}.
+   */
+  public long memberGrowth(ClassicSyncGroupRequest request) {
+    return group.state == ClassicGroupState.COMPLETING_REBALANCE
+        ? request.assignmentBytes() - group.assignmentBytes
+        : 0;
+  }
+
+  @Override
+  public long heapBytes() {
+    long nameChars =
+        (long) length(group.protocolName) + length(group.leaderId) + group.protocolType.length();
+    return EMPTY_BYTES
+        + NAME_CHAR_BYTES * nameChars
+        + (long) group.pendingTombstones.size() * (TOMBSTONE_BYTES + group.id.length());
+  }
+
+  private static int length(@Nullable String text) {
+    return text == null ? 0 : text.length();
+  }
+
+  @Override
+  public long memberBytes() {
+    return group.pendingMemberIds.heapBytes()
+        + (group.members.isEmpty() ? 0 : group.members.heapBytes() + group.assignmentBytes);
   }
 
   /** Handles a SyncGroup request. Responds once the leader's assignment is stored. */

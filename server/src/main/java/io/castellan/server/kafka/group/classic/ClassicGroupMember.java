@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
+import io.castellan.server.heap.HeapSize;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -10,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 final class ClassicGroupMember {
   /** How long a new member is kept while its first join has not completed (KAFKA-7610). */
   static final int NEW_MEMBER_TIMEOUT_MS = 5 * 60 * 1000;
+
+  /** The heap of a member with its host and map entries. */
+  private static final int BASE_BYTES = 300;
 
   final String id;
   final @Nullable String instanceId;
@@ -70,6 +74,18 @@ final class ClassicGroupMember {
             : List.of(new JoinGroupProtocol(protocolName, stored.subscription()));
     this.assignment = stored.assignment();
     this.deadlineMs = nowMs + sessionTimeoutMs;
+  }
+
+  long heapBytes() {
+    return heapBytes(instanceId, clientId, protocols);
+  }
+
+  /** Estimates the heap of a member, whose id repeats its instance id or client id. */
+  static long heapBytes(
+      @Nullable String instanceId, String clientId, List<JoinGroupProtocol> protocols) {
+    return BASE_BYTES
+        + 2 * (HeapSize.ofString(instanceId) + HeapSize.ofString(clientId))
+        + HeapSize.of(protocols);
   }
 
   boolean isStatic() {

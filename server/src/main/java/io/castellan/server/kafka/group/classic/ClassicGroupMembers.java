@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.classic;
 
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -21,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * are kept as counts, so a join does not iterate over the members.
  */
 final class ClassicGroupMembers {
+  /** A waiting JoinGroup keeps its request and its connection, even a closed one. */
+  private static final int WAITING_BYTES = 4096;
+
   private final LinkedHashMap<String, ClassicGroupMember> byId = new LinkedHashMap<>();
   private final Map<String, String> idByInstance = new HashMap<>();
 
@@ -29,6 +33,7 @@ final class ClassicGroupMembers {
 
   private int joinedCount;
   private long metadataBytes;
+  private long heapBytes;
 
   @Nullable ClassicGroupMember get(String memberId) {
     return byId.get(memberId);
@@ -41,6 +46,7 @@ final class ClassicGroupMembers {
 
   void add(ClassicGroupMember member) {
     byId.put(member.id, member);
+    heapBytes += member.heapBytes();
     metadataBytes += JoinGroupProtocol.bytes(member.protocols);
     joinedCount += member.awaitingJoin == null ? 0 : 1;
     updateProtocolCounts(member, 1);
@@ -51,6 +57,7 @@ final class ClassicGroupMembers {
 
   void remove(ClassicGroupMember member) {
     if (byId.remove(member.id, member)) {
+      heapBytes -= member.heapBytes();
       metadataBytes -= JoinGroupProtocol.bytes(member.protocols);
       joinedCount -= member.awaitingJoin == null ? 0 : 1;
       updateProtocolCounts(member, -1);
@@ -79,6 +86,7 @@ final class ClassicGroupMembers {
    */
   void updateProtocols(ClassicGroupMember member, List<JoinGroupProtocol> protocols) {
     metadataBytes += JoinGroupProtocol.bytes(protocols) - JoinGroupProtocol.bytes(member.protocols);
+    heapBytes += HeapSize.of(protocols) - HeapSize.of(member.protocols);
     if (haveSameNames(member.protocols, protocols)) {
       member.protocols = protocols;
       return;
@@ -139,6 +147,10 @@ final class ClassicGroupMembers {
   /** Returns the total size of all members' protocol metadata. */
   long metadataBytes() {
     return metadataBytes;
+  }
+
+  long heapBytes() {
+    return heapBytes + (long) joinedCount * WAITING_BYTES;
   }
 
   boolean isEmpty() {

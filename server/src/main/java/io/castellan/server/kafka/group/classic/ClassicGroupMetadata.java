@@ -26,6 +26,9 @@ final class ClassicGroupMetadata {
   @Nullable String protocolName;
   @Nullable String leaderId;
 
+  /** The size of the last assignments that the leader sent. */
+  long assignmentBytes;
+
   /**
    * Tombstones that still have to be written. They delete the records of an earlier group that had
    * the same id but a different type.

@@ -76,6 +76,7 @@ final class ClassicSyncGroupProcessor {
     }
     int storedGeneration = group.generation;
     Map<String, Bytes> assignments = request.assignments();
+    group.assignmentBytes = request.assignmentBytes();
     group.store(
         assignments,
         (error, laterMs, next) -> {

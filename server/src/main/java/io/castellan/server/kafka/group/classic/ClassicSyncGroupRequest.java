@@ -27,4 +27,8 @@ public record ClassicSyncGroupRequest(
     return (protocolType == null || protocolType.equals(groupProtocolType))
         && (protocolName == null || protocolName.equals(groupProtocolName));
   }
+
+  long assignmentBytes() {
+    return assignments.values().stream().mapToLong(Bytes::size).sum();
+  }
 }

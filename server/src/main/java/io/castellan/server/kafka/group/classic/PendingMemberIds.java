@@ -19,6 +19,8 @@ final class PendingMemberIds {
    */
   static final int MAX_TOTAL_CHARS = 1 << 20;
 
+  private static final int ENTRY_BYTES = 120;
+
   private final LinkedHashMap<String, Long> expiryMsById = new LinkedHashMap<>();
   private int chars;
 
@@ -47,6 +49,10 @@ final class PendingMemberIds {
         iterator.remove();
       }
     }
+  }
+
+  long heapBytes() {
+    return 2L * chars + (long) ENTRY_BYTES * expiryMsById.size();
   }
 
   boolean isEmpty() {

@@ -23,6 +23,18 @@ public interface Group {
     long retentionStartMs(String topic, long commitTimeMs);
   }
 
+  /** The message for a member that is refused because the coordinator's heap has no room. */
+  String NO_ROOM =
+      "The coordinator has no room for more groups or members. Delete unused groups, or raise the broker's heap.";
+
+  /**
+   * Estimates the heap that the group holds without its id, offsets and members, in constant time.
+   */
+  long heapBytes();
+
+  /** Estimates the heap that the members and their assignments hold, in constant time. */
+  long memberBytes();
+
   /** Returns the group id. */
   String id();
 

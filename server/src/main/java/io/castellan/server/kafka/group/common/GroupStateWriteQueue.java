@@ -63,6 +63,12 @@ public final class GroupStateWriteQueue {
   private boolean writing;
   private @Nullable ErrorCode closeError;
 
+  /** The size of the group's {@link LogBackedGroupMetadataField}s. */
+  long fieldBytes;
+
+  /** The size of the entries of the group's other {@link LogBackedGroupMetadataMap}s. */
+  long rowBytes;
+
   /** Updates the target assignment if an update is due. */
   public interface AssignmentUpdater {
     /**
@@ -135,6 +141,14 @@ public final class GroupStateWriteQueue {
   /** Returns whether the queue is closed and rejects all operations. */
   public boolean isClosed() {
     return closeError != null;
+  }
+
+  public long fieldBytes() {
+    return fieldBytes;
+  }
+
+  public long rowBytes() {
+    return rowBytes;
   }
 
   /** Returns whether no write is in flight. */

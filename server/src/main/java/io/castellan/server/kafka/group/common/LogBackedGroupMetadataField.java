@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param <V> an immutable value
  */
 public final class LogBackedGroupMetadataField<V> {
-  private static final String ROW = "";
+  static final String ROW = "";
 
   private final LogBackedGroupMetadataMap<String, V> table;
   private final V defaultValue;

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.group.common;
 
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -29,6 +30,9 @@ public final class LogBackedGroupMetadataMap<K, V> {
     /** Called whenever a map entry changes, including during log replay and rollback. */
     void onChange(K key, @Nullable V before, @Nullable V after);
   }
+
+  /** The entry in the map, and in the group's indexes and timers. */
+  private static final int ROW_BYTES = 80;
 
   private final GroupStateWriteQueue writeQueue;
   private final RowSerializer<K, V> serializer;
@@ -97,7 +101,28 @@ public final class LogBackedGroupMetadataMap<K, V> {
    */
   public void load(K key, @Nullable V value) {
     V before = value == null ? rows.remove(key) : rows.put(key, value);
+    long growth = bytes(key, value) - bytes(key, before);
+    if (LogBackedGroupMetadataField.ROW.equals(key)) {
+      writeQueue.fieldBytes += growth;
+    } else {
+      writeQueue.rowBytes += growth;
+    }
     listener.onChange(key, before, value);
+  }
+
+  /**
+   * Returns the room that {@link #put} needs. Any change needs some, because a subscription of the
+   * same size may bring a larger assignment.
+   *
+   * @param replacedKey the key of the entry that the value replaces, if there is one
+   */
+  public long growth(K replacedKey, K key, V value) {
+    V before = rows.get(replacedKey);
+    return value.equals(before) ? 0 : Math.max(1, bytes(key, value) - bytes(replacedKey, before));
+  }
+
+  private long bytes(K key, @Nullable V value) {
+    return value == null ? 0 : ROW_BYTES + HeapSize.of(key) + HeapSize.of(value);
   }
 
   /** Returns a log record for each entry of the map. */

@@ -25,6 +25,11 @@ public interface ModernGroup extends Group {
 
     /** Replaces this group with a group of another type that has the same id. */
     void replaceWith(Group successor);
+
+    /** Returns whether the heap has room for the members to hold this much more. */
+    default boolean admitsMembers(long bytes) {
+      return true;
+    }
   }
 
   /** Creates groups of one type. */

@@ -50,10 +50,7 @@ final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
     if (rejection != ErrorCode.NONE) {
       return;
     }
-    if (currentMemberId != null && !currentMemberId.equals(memberId)) {
-      group.replaceStaticMember(currentMemberId, memberId);
-    }
-    ConsumerGroupMember before = tables.members.get(memberId);
+
     ConsumerGroupMember after =
         new ConsumerGroupMember(
             instanceId,
@@ -66,6 +63,14 @@ final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
             null,
             new ConsumerGroupMember.ClassicMetadata(
                 request.sessionTimeoutMs(), request.protocols()));
+    if (!group.admits(memberId, currentMemberId, after)) {
+      rejection = ErrorCode.GROUP_MAX_SIZE_REACHED;
+      return;
+    }
+    if (currentMemberId != null && !currentMemberId.equals(memberId)) {
+      group.replaceStaticMember(currentMemberId, memberId);
+    }
+    ConsumerGroupMember before = tables.members.get(memberId);
     tables.members.put(memberId, after);
     subscriptionChanged = !after.hasSameSubscription(before);
     if (subscriptionChanged) {

@@ -29,11 +29,15 @@ import org.jspecify.annotations.Nullable;
  * to the log; member epoch &lt;= assignment epoch &lt;= group epoch.
  */
 public final class ConsumerGroup implements ModernGroup {
+  /** The heap that a group without state holds, with its entry in the shard. */
+  private static final int EMPTY_BYTES = 2600;
+
   final ConsumerGroupPersistentState tables;
   final ConsumerGroupMemberValidator validator;
   final ConsumerTargetAssignmentUpdater targetAssigner;
   final RegexSubscriptionRefresher regexes;
   final MemberTimeouts timeouts;
+  final ShardHandle shardHandle;
 
   final ClassicToConsumerProtocolAdapter classicMembers;
 
@@ -47,6 +51,7 @@ public final class ConsumerGroup implements ModernGroup {
   public ConsumerGroup(String id, ConsumerGroupConfigAndServices context, ShardHandle shardHandle) {
     this.id = id;
     this.context = context;
+    this.shardHandle = shardHandle;
     this.writeQueue =
         new GroupStateWriteQueue(
             this::updateTargetAssignment,
@@ -56,8 +61,8 @@ public final class ConsumerGroup implements ModernGroup {
             });
     this.tables = new ConsumerGroupPersistentState(id, writeQueue);
     this.validator = new ConsumerGroupMemberValidator(tables, context.options());
-    this.targetAssigner = new ConsumerTargetAssignmentUpdater(id, tables, context);
-    this.regexes = new RegexSubscriptionRefresher(id, tables, targetAssigner, context);
+    this.targetAssigner = new ConsumerTargetAssignmentUpdater(id, tables, context, shardHandle);
+    this.regexes = new RegexSubscriptionRefresher(id, tables, targetAssigner, context, shardHandle);
     this.timeouts = new MemberTimeouts(tables.members);
     this.classicMembers = new ClassicToConsumerProtocolAdapter(this);
     this.migration = new GroupProtocolMigration(this, context, writeQueue, shardHandle);
@@ -146,6 +151,17 @@ public final class ConsumerGroup implements ModernGroup {
     return context.cluster().get();
   }
 
+  /**
+   * Returns whether there is room to store a member's metadata.
+   *
+   * @param staticMemberId the current id of the member with the same instance id, or null
+   */
+  boolean admits(String memberId, @Nullable String staticMemberId, ConsumerGroupMember member) {
+    long growth =
+        tables.members.growth(staticMemberId == null ? memberId : staticMemberId, memberId, member);
+    return growth == 0 || shardHandle.admitsMembers(growth);
+  }
+
   /** Moves a static member's metadata and assignment to its new member id. */
   void replaceStaticMember(String oldMemberId, String memberId) {
     ConsumerGroupMember metadata = tables.members.get(oldMemberId);
@@ -206,6 +222,16 @@ public final class ConsumerGroup implements ModernGroup {
   }
 
   // ---- Group interface ----
+
+  @Override
+  public long heapBytes() {
+    return EMPTY_BYTES + writeQueue.fieldBytes();
+  }
+
+  @Override
+  public long memberBytes() {
+    return writeQueue.rowBytes();
+  }
 
   @Override
   public String id() {

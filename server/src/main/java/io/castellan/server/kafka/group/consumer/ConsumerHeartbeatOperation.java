@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
@@ -50,18 +51,23 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
       return;
     }
     String memberId = request.memberId();
-    if (request.instanceId() != null) {
-      String currentMemberId = tables.index.staticMemberId(request.instanceId());
-      if (currentMemberId != null && !currentMemberId.equals(memberId)) {
-        group.replaceStaticMember(currentMemberId, memberId);
-      }
+    String currentMemberId =
+        request.instanceId() == null ? null : tables.index.staticMemberId(request.instanceId());
+    ConsumerGroupMember before =
+        tables.members.get(currentMemberId == null ? memberId : currentMemberId);
+    ConsumerGroupMember after = mergeWithRequest(before);
+    if (!group.admits(memberId, currentMemberId, after)) {
+      rejection = ConsumerHeartbeatResult.forError(ErrorCode.GROUP_MAX_SIZE_REACHED, Group.NO_ROOM);
+      return;
+    }
+    if (currentMemberId != null && !currentMemberId.equals(memberId)) {
+      group.replaceStaticMember(currentMemberId, memberId);
     }
     if (hasLeftTemporarily()) {
       // A static member that left temporarily is rejoining, so reset its member epoch.
       tables.currentAssignments.put(memberId, tables.current(memberId).withEpoch(0));
     }
-    ConsumerGroupMember before = tables.members.get(memberId);
-    ConsumerGroupMember after = mergeWithRequest(before);
+
     String preferredAssignor = tables.index.preferredAssignor();
     tables.members.put(memberId, after);
     subscriptionChanged = !after.hasSameSubscription(before);

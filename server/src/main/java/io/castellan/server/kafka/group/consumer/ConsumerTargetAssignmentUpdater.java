@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.assignor.AssignorMemberSpec;
 import io.castellan.server.kafka.group.assignor.ServerSideAssignor;
 import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -35,15 +36,26 @@ final class ConsumerTargetAssignmentUpdater {
   /** How often a broker that has just started checks whether it has received topic metadata. */
   private static final int METADATA_RETRY_MS = 100;
 
+  /** The heap of a partition in a target and a current assignment. */
+  private static final int PARTITION_BYTES = 224;
+
   private final String groupId;
+  private final ModernGroup.ShardHandle shardHandle;
   private final ConsumerGroupPersistentState tables;
   private final ConsumerGroupConfigAndServices context;
   private boolean changed;
   private @Nullable ClusterImage lastImage;
   private long nextAssignmentMs;
 
+  /** The number of partitions in the last target assignment. */
+  private long assignedCount;
+
   ConsumerTargetAssignmentUpdater(
-      String groupId, ConsumerGroupPersistentState tables, ConsumerGroupConfigAndServices context) {
+      String groupId,
+      ConsumerGroupPersistentState tables,
+      ConsumerGroupConfigAndServices context,
+      ModernGroup.ShardHandle shardHandle) {
+    this.shardHandle = shardHandle;
     this.groupId = groupId;
     this.tables = tables;
     this.context = context;
@@ -85,7 +97,8 @@ final class ConsumerTargetAssignmentUpdater {
         tables.targetEpoch.put(new TargetAssignmentEpoch(tables.targetEpoch.get().epoch(), nowMs));
       }
       changed = false;
-      lastImage = image;
+      // An empty group gets no heartbeats, and would keep an old image in memory.
+      lastImage = tables.members.isEmpty() ? null : image;
     }
     if (isStale() && nowMs >= nextAssignmentMs) {
       if (hasMetadata) {
@@ -135,6 +148,10 @@ final class ConsumerTargetAssignmentUpdater {
                       subscribed,
                       tables.target(memberId)));
             });
+    if (!admitsAssignment(topics, image)) {
+      nextAssignmentMs = nowMs + MAX_DEFAULT_INTERVAL_MS;
+      return;
+    }
     ServerSideAssignor assignor = context.options().assignor(tables.index.preferredAssignor());
     if (assignor == null) {
       // The members' preferred assignor is no longer in the broker config, so use the default
@@ -154,6 +171,22 @@ final class ConsumerTargetAssignmentUpdater {
   private static ConsumerGroupMember subscriptionKey(ConsumerGroupMember member) {
     return new ConsumerGroupMember(
         null, null, "", "", member.topics(), member.regex(), 0, null, null);
+  }
+
+  /** Checks for room, because one new topic can enlarge the assignments of all groups. */
+  private boolean admitsAssignment(Set<Uuid> topics, ClusterImage image) {
+    long count = 0;
+    for (Uuid id : topics) {
+      TopicImage topic = image.topic(id);
+      count += topic == null ? 0 : topic.partitions().size();
+    }
+    long held =
+        Math.max(
+            assignedCount,
+            tables.targetAssignments.rows().values().stream().mapToLong(Set::size).sum());
+    boolean admitted = count <= held || shardHandle.admitsMembers((count - held) * PARTITION_BYTES);
+    assignedCount = admitted ? count : held;
+    return admitted;
   }
 
   /** Returns the ids of the existing topics that a member subscribes to. */

@@ -1,8 +1,10 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Collection;
 import java.util.HashMap;
@@ -45,6 +47,7 @@ final class RegexSubscriptionRefresher {
   private final ConsumerTargetAssignmentUpdater targetAssigner;
   private final ConsumerGroupConfigAndServices context;
   private final String groupId;
+  private final ModernGroup.ShardHandle shardHandle;
   private boolean resolving;
 
   /**
@@ -69,7 +72,9 @@ final class RegexSubscriptionRefresher {
       String groupId,
       ConsumerGroupPersistentState tables,
       ConsumerTargetAssignmentUpdater targetAssigner,
-      ConsumerGroupConfigAndServices context) {
+      ConsumerGroupConfigAndServices context,
+      ModernGroup.ShardHandle shardHandle) {
+    this.shardHandle = shardHandle;
     this.groupId = groupId;
     this.tables = tables;
     this.targetAssigner = targetAssigner;
@@ -201,7 +206,9 @@ final class RegexSubscriptionRefresher {
             (regex, topics) -> {
               ResolvedRegularExpression before = tables.regexes.get(regex);
               boolean changed = before == null || !before.topics().equals(topics);
-              if (changed && tables.index.regexes().contains(regex)) {
+              if (changed
+                  && tables.index.regexes().contains(regex)
+                  && shardHandle.admitsMembers(HeapSize.of(topics) - HeapSize.of(before))) {
                 tables.regexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
                 targetAssigner.onChange();
               }

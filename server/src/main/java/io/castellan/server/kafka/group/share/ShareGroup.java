@@ -23,10 +23,14 @@ import org.jspecify.annotations.Nullable;
 
 /** A share group (KIP-932). Owned by its shard's lane. */
 public final class ShareGroup implements ModernGroup {
+  /** The heap that a group without state holds, with its entry in the shard. */
+  private static final int EMPTY_BYTES = 2000;
+
   final ShareGroupPersistentState tables;
   final ShareTargetAssignmentUpdater targetAssigner;
   final ShareGroupConfigAndServices context;
   final MemberTimeouts timeouts;
+  final ShardHandle shardHandle;
 
   final ShareStateRequestSender stateSync;
 
@@ -37,6 +41,7 @@ public final class ShareGroup implements ModernGroup {
   public ShareGroup(String id, ShareGroupConfigAndServices context, ShardHandle shardHandle) {
     this.id = id;
     this.context = context;
+    this.shardHandle = shardHandle;
     this.stateSync = new ShareStateRequestSender(this, context.stateClient());
     this.writeQueue =
         new GroupStateWriteQueue(
@@ -47,7 +52,7 @@ public final class ShareGroup implements ModernGroup {
             });
     this.tables = new ShareGroupPersistentState(id, writeQueue);
     this.timeouts = new MemberTimeouts(tables.members);
-    this.targetAssigner = new ShareTargetAssignmentUpdater(tables, context.cluster());
+    this.targetAssigner = new ShareTargetAssignmentUpdater(tables, context.cluster(), shardHandle);
   }
 
   private void checkPendingDeletions(long nowMs, CoordinatorResult out) {
@@ -272,6 +277,16 @@ public final class ShareGroup implements ModernGroup {
   }
 
   // ---- Group interface ----
+
+  @Override
+  public long heapBytes() {
+    return EMPTY_BYTES + writeQueue.fieldBytes();
+  }
+
+  @Override
+  public long memberBytes() {
+    return writeQueue.rowBytes();
+  }
 
   @Override
   public String id() {

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import java.util.List;
@@ -47,6 +48,11 @@ final class ShareGroupHeartbeatOperation implements GroupCoordinatorOperation {
             topics != null
                 ? List.copyOf(new TreeSet<>(topics))
                 : before == null ? List.of() : before.topics());
+    long growth = tables.members.growth(request.memberId(), request.memberId(), after);
+    if (growth > 0 && !group.shardHandle.admitsMembers(growth)) {
+      rejection = ShareHeartbeatResult.forError(ErrorCode.GROUP_MAX_SIZE_REACHED, Group.NO_ROOM);
+      return;
+    }
     tables.members.put(request.memberId(), after);
     if (before == null || !before.topics().equals(after.topics())) {
       group.targetAssigner.onChange();

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -22,12 +23,20 @@ import org.jspecify.annotations.Nullable;
 final class ShareTargetAssignmentUpdater {
   private static final long FACTOR = 0x9E3779B97F4A7C15L;
 
+  /** The heap of a partition in the state metadata and the assignments. */
+  private static final int PARTITION_BYTES = 280;
+
   private final ShareGroupPersistentState tables;
+  private final ModernGroup.ShardHandle shardHandle;
   private final Supplier<ClusterImage> cluster;
   private boolean changed;
   private @Nullable ClusterImage lastImage;
 
-  ShareTargetAssignmentUpdater(ShareGroupPersistentState tables, Supplier<ClusterImage> cluster) {
+  ShareTargetAssignmentUpdater(
+      ShareGroupPersistentState tables,
+      Supplier<ClusterImage> cluster,
+      ModernGroup.ShardHandle shardHandle) {
+    this.shardHandle = shardHandle;
     this.tables = tables;
     this.cluster = cluster;
   }
@@ -57,14 +66,15 @@ final class ShareTargetAssignmentUpdater {
     boolean hasMetadata = !image.topics().isEmpty();
     if (changed || (!image.equals(lastImage) && hasMetadata)) {
       Set<String> topics = tables.subscribedTopics();
-      initializeNewPartitions(topics, image);
+      boolean initialized = initializeNewPartitions(topics, image);
       GroupEpoch epoch = tables.epoch.get();
       long hash = hasMetadata ? hash(topics, image) : epoch.topicsHash();
       if (changed || (hash != epoch.topicsHash() && !tables.members.isEmpty())) {
         tables.epoch.put(epoch.next(hash));
       }
       changed = false;
-      lastImage = image;
+      // An empty group gets no heartbeats, and would keep an old image in memory.
+      lastImage = initialized && !topics.isEmpty() ? image : null;
     }
     if (hasMetadata
         && tables.epoch.get().epoch() > tables.targetEpoch.get().epoch()
@@ -73,9 +83,11 @@ final class ShareTargetAssignmentUpdater {
     }
   }
 
-  private void initializeNewPartitions(Set<String> topics, ClusterImage image) {
+  /** Returns false if there was no room for the partitions, so that they must be tried again. */
+  private boolean initializeNewPartitions(Set<String> topics, ClusterImage image) {
     ShareStatePartitionMetadata stateMetadata = tables.stateMetadata.get();
     ShareStatePartitionMetadata after = stateMetadata;
+    long newCount = 0;
     for (String name : topics) {
       TopicImage topic = image.topic(name);
       if (topic == null || topic.id().isZero()) {
@@ -89,14 +101,19 @@ final class ShareTargetAssignmentUpdater {
         }
       }
       if (!newPartitions.isEmpty()) {
+        newCount += newPartitions.size();
         after =
             after.withInitializing(
                 topic.id(), new ShareStatePartitionMetadata.TopicPartitions(name, newPartitions));
       }
     }
+    if (newCount > 0 && !shardHandle.admitsMembers(newCount * PARTITION_BYTES)) {
+      return false;
+    }
     if (!after.equals(stateMetadata)) {
       tables.stateMetadata.put(after);
     }
+    return true;
   }
 
   private void assign(ClusterImage image, long nowMs) {

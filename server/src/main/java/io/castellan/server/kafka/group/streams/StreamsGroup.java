@@ -26,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  * coordinator assigns. Owned by its shard's lane.
  */
 public final class StreamsGroup implements ModernGroup {
+  /** The heap that a group without state holds, with its entry in the shard. */
+  private static final int EMPTY_BYTES = 2600;
+
   private static final String PROTOCOL_TYPE = "streams";
 
   private final GroupStateWriteQueue writeQueue;
@@ -50,7 +53,7 @@ public final class StreamsGroup implements ModernGroup {
               onWritten(nowMs);
               shardHandle.rescheduleTimer();
             });
-    this.manager = new StreamsGroupAssignmentManager(id, writeQueue, options, cluster);
+    this.manager = new StreamsGroupAssignmentManager(id, writeQueue, options, cluster, shardHandle);
   }
 
   private void onWritten(long nowMs) {
@@ -86,6 +89,16 @@ public final class StreamsGroup implements ModernGroup {
   }
 
   // ---- Group interface ----
+
+  @Override
+  public long heapBytes() {
+    return EMPTY_BYTES + writeQueue.fieldBytes();
+  }
+
+  @Override
+  public long memberBytes() {
+    return writeQueue.rowBytes() + manager.transientState.heapBytes();
+  }
 
   @Override
   public String id() {

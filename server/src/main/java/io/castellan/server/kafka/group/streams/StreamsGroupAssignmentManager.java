@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.TargetMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.MemberTimeouts;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,7 +31,11 @@ final class StreamsGroupAssignmentManager {
   private static final String NUM_STANDBY_REPLICAS_CONFIG = "num.standby.replicas";
   private static final String RACK_AWARE_TAGS_CONFIG = "rack.aware.assignment.tags";
 
+  /** The heap of a task in a target and a current assignment, and in the index of owners. */
+  private static final int TASK_BYTES = 400;
+
   final String id;
+  final ModernGroup.ShardHandle shardHandle;
   final StreamsGroupPersistentState tables;
   final MemberTimeouts timeouts;
   final StreamsGroupTransientState transientState = new StreamsGroupTransientState();
@@ -38,11 +43,16 @@ final class StreamsGroupAssignmentManager {
   final StreamsMemberValidator memberValidator;
   private final Function<String, EffectiveStreamsGroupConfig> optionsByGroup;
 
+  /** The number of active tasks in the last target assignment. */
+  private long assignedCount;
+
   StreamsGroupAssignmentManager(
       String id,
       GroupStateWriteQueue writeQueue,
       Function<String, EffectiveStreamsGroupConfig> optionsByGroup,
-      Supplier<ClusterImage> cluster) {
+      Supplier<ClusterImage> cluster,
+      ModernGroup.ShardHandle shardHandle) {
+    this.shardHandle = shardHandle;
     this.id = id;
     this.tables = new StreamsGroupPersistentState(id, writeQueue);
     this.timeouts = new MemberTimeouts(tables.members);
@@ -179,6 +189,9 @@ final class StreamsGroupAssignmentManager {
       // heartbeat response reports the error.
       return;
     }
+    if (!admitsAssignment(configuredTopology)) {
+      return;
+    }
     List<String> tags = options().rackTags();
     List<StickyTaskAssignor.MemberSpec> members = new ArrayList<>();
     tables
@@ -202,6 +215,25 @@ final class StreamsGroupAssignmentManager {
     logIfTooFewStandbys(configuredTopology, members);
     tables.targetEpoch.put(new TargetMetadata(tables.group.get().epoch(), nowMs));
     transientState.nextAssignmentMs = nowMs + options().assignmentIntervalMs();
+  }
+
+  /**
+   * Checks for room, because a small topology can have a task for every partition many times over.
+   */
+  private boolean admitsAssignment(ConfiguredTopology topology) {
+    long count =
+        topology.isReady()
+            ? topology.subtopologies().stream()
+                .mapToLong(ConfiguredTopology.ConfiguredSubtopology::taskCount)
+                .sum()
+            : 0;
+    long held =
+        Math.max(
+            assignedCount,
+            tables.targetAssignments.rows().values().stream().mapToLong(Map::size).sum());
+    boolean admitted = count <= held || shardHandle.admitsMembers((count - held) * TASK_BYTES);
+    assignedCount = admitted ? count : held;
+    return admitted;
   }
 
   private static List<String> tagValues(List<String> tags, List<KeyValue> clientTags) {

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
+import io.castellan.server.heap.HeapSize;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,12 @@ final class StreamsGroupTransientState {
   private final Map<String, Map<TaskId, Long>> offsets = new HashMap<>();
   private final Map<String, Map<TaskId, Long>> endOffsets = new HashMap<>();
 
+  private long heapBytes;
+
+  long heapBytes() {
+    return heapBytes;
+  }
+
   /** Returns the task offsets that the member last reported. */
   Map<TaskId, Long> offsetsOf(String memberId) {
     return offsets.getOrDefault(memberId, Map.of());
@@ -48,11 +55,30 @@ final class StreamsGroupTransientState {
       @Nullable List<TaskOffset> taskOffsets,
       @Nullable List<TaskOffset> taskEndOffsets) {
     if (taskOffsets != null) {
-      offsets.put(memberId, byTask(taskOffsets));
+      put(offsets, memberId, byTask(taskOffsets));
     }
     if (taskEndOffsets != null) {
-      endOffsets.put(memberId, byTask(taskEndOffsets));
+      put(endOffsets, memberId, byTask(taskEndOffsets));
     }
+  }
+
+  /** Returns how much {@link #setOffsets} would increase {@link #heapBytes}. */
+  long growth(
+      String memberId,
+      @Nullable List<TaskOffset> taskOffsets,
+      @Nullable List<TaskOffset> taskEndOffsets) {
+    return growth(taskOffsets, offsets.get(memberId))
+        + growth(taskEndOffsets, endOffsets.get(memberId));
+  }
+
+  private static long growth(
+      @Nullable List<TaskOffset> reported, @Nullable Map<TaskId, Long> before) {
+    return reported == null ? 0 : HeapSize.of(byTask(reported)) - HeapSize.of(before);
+  }
+
+  private void put(
+      Map<String, Map<TaskId, Long>> byMember, String memberId, Map<TaskId, Long> byTask) {
+    heapBytes += HeapSize.of(byTask) - HeapSize.of(byMember.put(memberId, byTask));
   }
 
   private static Map<TaskId, Long> byTask(List<TaskOffset> offsets) {
@@ -64,7 +90,6 @@ final class StreamsGroupTransientState {
 
   /** Forgets the task offsets and changelog end offsets that a member reported. */
   void clearOffsets(String memberId) {
-    offsets.remove(memberId);
-    endOffsets.remove(memberId);
+    heapBytes -= HeapSize.of(offsets.remove(memberId)) + HeapSize.of(endOffsets.remove(memberId));
   }
 }

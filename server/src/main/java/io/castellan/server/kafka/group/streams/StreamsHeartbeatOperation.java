@@ -4,7 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import java.util.HashSet;
 import java.util.List;
@@ -53,6 +55,7 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
       validateOwnedTasks(configuredTopology);
       validateTaskOffsets(request.body().taskOffsets());
       validateTaskOffsets(request.body().taskEndOffsets());
+      checkRoom(validatedMember, topology);
       // Validation is complete; the state changes start here.
       if (group.tables.members.isEmpty() && options.initialRebalanceDelayMs() > 0) {
         group.transientState.initialDelayEndMs = nowMs + options.initialRebalanceDelayMs();
@@ -68,6 +71,22 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
       group.timeouts.renewSession(request.memberId(), nowMs + options.sessionTimeoutMs());
     } catch (StreamsGroupException e) {
       rejection = e;
+    }
+  }
+
+  private void checkRoom(StreamsMemberValidator.ValidatedMember member, Topology topology)
+      throws StreamsGroupException {
+    String replacedId = Objects.requireNonNullElse(member.replacedMemberId(), member.memberId());
+    long growth =
+        group.tables.members.growth(
+                replacedId, member.memberId(), request.member(group.tables.members.get(replacedId)))
+            + group.transientState.growth(
+                request.memberId(), request.body().taskOffsets(), request.body().taskEndOffsets());
+    if (group.tables.topology() == null) {
+      growth += HeapSize.of(topology);
+    }
+    if (growth > 0 && !group.shardHandle.admitsMembers(growth)) {
+      throw new StreamsGroupException(ErrorCode.GROUP_MAX_SIZE_REACHED, Group.NO_ROOM);
     }
   }
 

@@ -2,6 +2,8 @@ package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
+import io.castellan.server.heap.HeapSize;
+import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -21,7 +23,13 @@ final class ShareCoordinatorPartitionWriteQueue {
    */
   private static final int MAX_WAITING = 100;
 
+  private static final int BASE_BYTES = 500;
+  private static final int RANGE_BYTES = 120;
+
   final SharePartitionKey key;
+  private final Account account;
+  private final Consumer<ShareCoordinatorPartitionWriteQueue> onUnused;
+  private long countedBytes;
 
   /**
    * The share partition's state as committed to {@code __share_group_state}, or null if that log
@@ -48,8 +56,35 @@ final class ShareCoordinatorPartitionWriteQueue {
 
   private record QueuedOperation(Operation request, Consumer<ErrorCode> onError) {}
 
-  ShareCoordinatorPartitionWriteQueue(SharePartitionKey key) {
+  ShareCoordinatorPartitionWriteQueue(
+      SharePartitionKey key,
+      Account account,
+      Consumer<ShareCoordinatorPartitionWriteQueue> onUnused) {
+    this.onUnused = onUnused;
     this.key = key;
+    this.account = account;
+    count();
+  }
+
+  /** Returns the heap of an entry without record states. */
+  static long emptyBytes(SharePartitionKey key) {
+    // Pruning the log copies all group ids into new snapshots at once.
+    return BASE_BYTES + 2 * HeapSize.ofString(key.groupId());
+  }
+
+  /** Counts the entry's current size. */
+  void count() {
+    setCounted(emptyBytes(key) + (state == null ? 0 : (long) RANGE_BYTES * state.rangeCount()));
+  }
+
+  /** Returns the entry's bytes to the budget. */
+  void release() {
+    setCounted(0);
+  }
+
+  private void setCounted(long bytes) {
+    account.add(bytes - countedBytes);
+    countedBytes = bytes;
   }
 
   /**
@@ -125,12 +160,16 @@ final class ShareCoordinatorPartitionWriteQueue {
           writing = false;
           if (error == ErrorCode.NONE) {
             whenWritten.run();
+            count();
           } else {
             logMayDiverge = true;
           }
           next.respond(callback, toCoordinatorError(error));
           while (!writing && !waiting.isEmpty()) {
             waiting.remove().request.run(nowMs, next);
+          }
+          if (isUnused()) {
+            onUnused.accept(this);
           }
         });
   }

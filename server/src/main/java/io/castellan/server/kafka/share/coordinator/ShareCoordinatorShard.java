@@ -2,6 +2,11 @@ package io.castellan.server.kafka.share.coordinator;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
 import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
@@ -24,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShareCoordinatorShard implements CoordinatorShard {
   private final int updatesPerSnapshot;
+  private final Account account;
+  private final LoadGuard loadGuard;
   private final Map<SharePartitionKey, ShareCoordinatorPartitionWriteQueue> entries =
       new HashMap<>();
 
@@ -32,14 +39,28 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    *
    * @param updatesPerSnapshot {@code share.coordinator.snapshot.update.records.per.snapshot}
    */
-  public ShareCoordinatorShard(int updatesPerSnapshot) {
+  public ShareCoordinatorShard(int updatesPerSnapshot, Scope scope, LoadGuard loadGuard) {
     this.updatesPerSnapshot = updatesPerSnapshot;
+    this.account = scope.open(StateKind.GROUPS);
+    this.loadGuard = loadGuard;
+  }
+
+  /** Creates a shard without a limit on its memory. */
+  public ShareCoordinatorShard(int updatesPerSnapshot) {
+    this(updatesPerSnapshot, StateBudget.unlimited(), LoadGuard.NONE);
   }
 
   // ---- request handling ----
 
   private ShareCoordinatorPartitionWriteQueue entry(SharePartitionKey key) {
-    return entries.computeIfAbsent(key, ShareCoordinatorPartitionWriteQueue::new);
+    return entries.computeIfAbsent(
+        key, absent -> new ShareCoordinatorPartitionWriteQueue(key, account, this::remove));
+  }
+
+  private void remove(@Nullable ShareCoordinatorPartitionWriteQueue entry) {
+    if (entry != null && entries.remove(entry.key, entry)) {
+      entry.release();
+    }
   }
 
   /**
@@ -47,8 +68,8 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    * nothing, even if the group has made progress since.
    *
    * @param startOffset the start offset; -1 to use the group's auto offset reset config
-   * @param callback receives {@code NONE} once the state is written, {@code FENCED_STATE_EPOCH}, or
-   *     the write error
+   * @param callback receives {@code NONE} once the state is written, {@code FENCED_STATE_EPOCH},
+   *     {@code POLICY_VIOLATION} if the heap has no room, or the write error
    */
   public void initialize(
       SharePartitionKey key,
@@ -57,6 +78,11 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorResult out) {
+    if (!entries.containsKey(key)
+        && !account.admitsGrowth(ShareCoordinatorPartitionWriteQueue.emptyBytes(key))) {
+      out.respond(callback, ErrorCode.POLICY_VIOLATION);
+      return;
+    }
     ShareCoordinatorPartitionWriteQueue entry = entry(key);
     entry.submit(
         (now, next) -> {
@@ -234,7 +260,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    * @param callback receives {@code NONE} once all snapshots are written, or the first error
    */
   public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
-    entries.values().removeIf(ShareCoordinatorPartitionWriteQueue::isUnused);
+
     ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
     for (ShareCoordinatorPartitionWriteQueue entry : entries.values()) {
       entry.submit(
@@ -280,14 +306,17 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
+    loadGuard.onRecord(key.remaining() + (value == null ? 0 : value.remaining()));
     ShareGroupStateRecordSerde.Key recordKey = ShareGroupStateRecordSerde.readKey(key);
     if (value == null) {
-      entries.remove(recordKey.shareKey());
+      remove(entries.get(recordKey.shareKey()));
     } else if (recordKey.isSnapshot()) {
       ShareCoordinatorStateEntry state =
           new ShareCoordinatorStateEntry(
               ShareGroupStateRecordSerde.read(ShareStateRecord.Snapshot.class, value));
-      entry(recordKey.shareKey()).state = state;
+      ShareCoordinatorPartitionWriteQueue entry = entry(recordKey.shareKey());
+      entry.state = state;
+      entry.count();
     } else {
       ShareCoordinatorPartitionWriteQueue entry = entries.get(recordKey.shareKey());
       ShareStateRecord.Update update =
@@ -296,6 +325,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
         // Apply the update only if a snapshot preceded it. An update whose snapshot was pruned from
         // the log is obsolete.
         entry.state.apply(update);
+        entry.count();
       }
     }
   }
@@ -331,6 +361,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   public void onUnloaded(long nowMs, CoordinatorResult out) {
     entries.values().forEach(entry -> entry.close(out));
     entries.clear();
+    account.close();
   }
 
   // ---- timers ----

@@ -94,6 +94,10 @@ final class ShareCoordinatorStateEntry {
             .toList());
   }
 
+  int rangeCount() {
+    return recordStates.count();
+  }
+
   int snapshotEpoch() {
     return snapshotEpoch;
   }

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -16,13 +17,16 @@ final class InitProducerIdProcessor {
   private final Map<String, TransactionMetadataCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
   private final ConcurrentTxnRequestQueue waiters;
+  private final Account account;
   private final Function<String, TransactionMetadataCacheEntry> newEntry;
 
   InitProducerIdProcessor(
       Map<String, TransactionMetadataCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
       ConcurrentTxnRequestQueue waiters,
-      Function<String, TransactionMetadataCacheEntry> newEntry) {
+      Function<String, TransactionMetadataCacheEntry> newEntry,
+      Account account) {
+    this.account = account;
     this.entries = entries;
     this.endTxnProcessor = endTxnProcessor;
     this.waiters = waiters;
@@ -100,6 +104,10 @@ final class InitProducerIdProcessor {
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorResult out) {
+    if (!account.admitsNew(TransactionMetadataCacheEntry.heapBytes(request.transactionalId()))) {
+      out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.POLICY_VIOLATION));
+      return;
+    }
     if (request.spareProducerId() < 0) {
       out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;

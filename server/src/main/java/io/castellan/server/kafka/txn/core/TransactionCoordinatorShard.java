@@ -1,6 +1,11 @@
 package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
@@ -30,6 +35,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   private final InitProducerIdProcessor initProcessor;
   private final TxnExpirationManager expiration;
   private final BooleanSupplier useV1Records;
+  private final Account account;
+  private final LoadGuard loadGuard;
 
   /**
    * Creates a transaction coordinator shard with no transactional ids.
@@ -38,16 +45,28 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    *     format, which all brokers can read once {@code transaction.version} is enabled
    */
   public TransactionCoordinatorShard(
-      TxnCoordinatorOptions options, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {
+      TxnCoordinatorOptions options,
+      TxnMarkerWriter markerWriter,
+      BooleanSupplier useV1Records,
+      Scope scope,
+      LoadGuard loadGuard) {
+    this.account = scope.open(StateKind.TRANSACTIONAL_IDS);
+    this.loadGuard = loadGuard;
     this.useV1Records = useV1Records;
     this.endTxnProcessor = new EndTxnProcessor(markerWriter);
     this.initProcessor =
-        new InitProducerIdProcessor(entries, endTxnProcessor, waiters, this::newEntry);
+        new InitProducerIdProcessor(entries, endTxnProcessor, waiters, this::newEntry, account);
     this.expiration = new TxnExpirationManager(entries, endTxnProcessor, waiters, options);
   }
 
+  /** Creates a shard without a limit on its memory. */
+  public TransactionCoordinatorShard(
+      TxnCoordinatorOptions options, TxnMarkerWriter markerWriter, BooleanSupplier useV1Records) {
+    this(options, markerWriter, useV1Records, StateBudget.unlimited(), LoadGuard.NONE);
+  }
+
   private TransactionMetadataCacheEntry newEntry(String id) {
-    return new TransactionMetadataCacheEntry(id, waiters, useV1Records);
+    return new TransactionMetadataCacheEntry(id, waiters, useV1Records, account);
   }
 
   // ---- request handling ----
@@ -110,6 +129,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     } else if (current.state() == KafkaTransactionState.ONGOING
         && current.partitions().containsAll(partitions)) {
       out.respond(callback, ErrorCode.NONE);
+    } else if (!account.admitsGrowth(TransactionMetadataCacheEntry.heapBytes(partitions))) {
+      out.respond(callback, ErrorCode.POLICY_VIOLATION);
     } else {
       entry.write(
           current.addPartitions(partitions, bumpsEpoch, nowMs),
@@ -213,13 +234,19 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
+    loadGuard.onRecord(key.remaining() + (value == null ? 0 : value.remaining()));
     String id = TransactionStateRecordSerde.readKey(key);
+    TransactionMetadataCacheEntry replaced;
     if (value == null) {
-      entries.remove(id);
+      replaced = entries.remove(id);
     } else {
       TransactionMetadataCacheEntry entry = newEntry(id);
       entry.current = TransactionStateRecordSerde.readValue(id, value);
-      entries.put(id, entry);
+      entry.count(entry.current);
+      replaced = entries.put(id, entry);
+    }
+    if (replaced != null) {
+      replaced.count(null);
     }
   }
 
@@ -281,6 +308,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     // Requests that are waiting for a transaction log write need no response here. That write will
     // fail, and its callback then responds to them.
     entries.clear();
+    account.close();
     waiters.onUnloaded(out);
   }
 

@@ -2,9 +2,12 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.heap.HeapSize;
+import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.ArrayDeque;
+import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -13,6 +16,11 @@ import org.jspecify.annotations.Nullable;
 
 /** The transaction coordinator's in-memory state of one transactional id. Owned by its shard. */
 final class TransactionMetadataCacheEntry {
+  private static final int BASE_BYTES = 400;
+
+  /** A partition in the transaction, in the set that awaits markers, and in a marker request. */
+  private static final int PARTITION_BYTES = 180;
+
   final String id;
 
   /**
@@ -57,6 +65,8 @@ final class TransactionMetadataCacheEntry {
 
   private final ConcurrentTxnRequestQueue waiters;
   private final BooleanSupplier useV1Records;
+  private final Account account;
+  private long countedBytes;
 
   /**
    * Creates the coordinator's cache entry for a transactional id.
@@ -65,10 +75,30 @@ final class TransactionMetadataCacheEntry {
    *     TransactionStateRecordSerde#of}
    */
   TransactionMetadataCacheEntry(
-      String id, ConcurrentTxnRequestQueue waiters, BooleanSupplier useV1Records) {
+      String id, ConcurrentTxnRequestQueue waiters, BooleanSupplier useV1Records, Account account) {
+    this.account = account;
     this.id = id;
     this.waiters = waiters;
     this.useV1Records = useV1Records;
+  }
+
+  static long heapBytes(String id) {
+    return BASE_BYTES + HeapSize.ofListedName(id);
+  }
+
+  static long heapBytes(Collection<TopicPartition> partitions) {
+    long bytes = 0;
+    for (TopicPartition partition : partitions) {
+      bytes += PARTITION_BYTES + partition.topic().length();
+    }
+    return bytes;
+  }
+
+  /** Counts the entry with this metadata, or returns its bytes to the budget for null. */
+  void count(@Nullable TransactionMetadata metadata) {
+    long bytes = metadata == null ? 0 : heapBytes(id) + heapBytes(metadata.partitions());
+    account.add(bytes - countedBytes);
+    countedBytes = bytes;
   }
 
   /**
@@ -91,12 +121,15 @@ final class TransactionMetadataCacheEntry {
    */
   void write(TransactionMetadata next, CoordinatorResult out, WriteCallback callback) {
     writing = true;
+    count(next);
     out.append(
         List.of(TransactionStateRecordSerde.of(next, useV1Records.getAsBoolean())),
         (error, nowMs, effects) -> {
           writing = false;
           if (error == ErrorCode.NONE) {
             current = next;
+          } else {
+            count(current);
           }
           callback.onWritten(toCoordinatorError(error), nowMs, effects);
           waiters.onChange(this, nowMs, effects);

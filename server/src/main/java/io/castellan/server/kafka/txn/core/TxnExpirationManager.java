@@ -133,6 +133,7 @@ final class TxnExpirationManager {
             entry.writing = false;
             if (error == ErrorCode.NONE) {
               entries.remove(entry.id, entry);
+              entry.count(null);
             }
             waiters.onChange(entry, nowMs, next);
           }
