@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.record.TimestampType;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.kafka.log.producer.ProducerStateEntry;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
 import io.castellan.server.kafka.log.producer.TxnVerificationState;
@@ -56,10 +57,16 @@ final class LeaderLogAppender {
 
   private final ProducerStateManager producers;
   private final TxnVerificationState guards;
+  private final ProducerBudget budget;
   private final Writer writer;
   private final Records records = new Records();
 
-  LeaderLogAppender(ProducerStateManager producers, TxnVerificationState guards, Writer writer) {
+  LeaderLogAppender(
+      ProducerStateManager producers,
+      TxnVerificationState guards,
+      ProducerBudget budget,
+      Writer writer) {
+    this.budget = budget;
     this.producers = producers;
     this.guards = guards;
     this.writer = writer;
@@ -165,6 +172,11 @@ final class LeaderLogAppender {
             if (original != null) {
               return duplicate(original, context);
             }
+            ProducerStateManager.Rejection refusal = budget.check(batch);
+            if (refusal != null) {
+              return LogAppendResult.rejected(
+                  refusal.error(), refusal.message(), context.logStartOffset);
+            }
           }
           ProducerStateManager.Rejection violation = producers.check(batch, offset, context.origin);
           if (batch.isTransactional()) {
@@ -215,6 +227,7 @@ final class LeaderLogAppender {
     if (violation == null) {
       guards.onBatchAccepted(batch.producerId(), context.guard);
     }
+    budget.count();
     return violation;
   }
 

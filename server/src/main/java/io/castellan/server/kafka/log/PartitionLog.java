@@ -6,9 +6,11 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.kafka.log.producer.ProducerLastOffsetAndEpoch;
 import io.castellan.server.kafka.log.producer.ProducerStateEntry;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
@@ -59,6 +61,7 @@ public final class PartitionLog {
   private final Runnable ownerCheck;
   private final Records records = new Records();
   private final ProducerStateManager producers;
+  private final ProducerBudget producerBudget;
   private final Path directory;
   private final LeaderEpochFileCache epochs;
   private final SegmentsWithTxnIndexFile txnIndexes;
@@ -115,7 +118,8 @@ public final class PartitionLog {
     this.txnIndexes = loaded.txnIndexes();
     this.flusher = new PartitionLogFlusher(directory, epochs, loaded.recoveryPoint());
     this.producers = loaded.producers();
-    this.leaderAppender = new LeaderLogAppender(producers, guards, this::stage);
+    this.producerBudget = new ProducerBudget(producers, guards, StateBudget.PROCESS);
+    this.leaderAppender = new LeaderLogAppender(producers, guards, producerBudget, this::stage);
     this.followerAppender = new FollowerLogAppender(this, this::stage);
     this.offsets =
         new PartitionLogOffsets(
@@ -982,7 +986,9 @@ public final class PartitionLog {
   public int expireProducers(long nowMs, long expirationMs) {
     ownerCheck.run();
     guards.expire(nowMs, expirationMs);
-    return producers.expire(nowMs, expirationMs);
+    int expired = producers.expire(nowMs, expirationMs);
+    producerBudget.count();
+    return expired;
   }
 
   /** Flushes and closes the log. Does no writes if nothing was appended since it was opened. */
@@ -1020,6 +1026,7 @@ public final class PartitionLog {
     ownerCheck.run();
     if (!closed) {
       closed = true;
+      producerBudget.close();
       segments.release();
     }
   }
@@ -1033,6 +1040,7 @@ public final class PartitionLog {
   }
 
   private void publish() {
+    producerBudget.count();
     notifyChangeListener();
     view =
         new LogView(

@@ -15,6 +15,8 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.fuzz.FuzzTarget;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
 import io.castellan.server.kafka.log.producer.TxnVerificationState;
 import io.netty.buffer.ByteBuf;
@@ -133,9 +135,7 @@ class RecordBatchFuzzTest implements FuzzTarget {
   }
 
   private static LogAppendResult append(ByteBuf sent, TopicConfig config, ByteBuf stored) {
-    return new LeaderLogAppender(
-            new ProducerStateManager("topic-0"),
-            new TxnVerificationState(),
+    ProducerStateManager producers = new ProducerStateManager("topic-0"); TxnVerificationState verifications = new TxnVerificationState(); return new LeaderLogAppender(producers, verifications, new ProducerBudget(producers, verifications, new StateBudget(Long.MAX_VALUE)),
             (batches, nextOffset, largest, nowMs) -> stored.writeBytes(batches))
         .appendAsLeader(
             sent,

@@ -34,7 +34,7 @@ public final class ProducerStateManager {
    */
   private record UnreplicatedTxn(long firstOffset, long markerOffset) {}
 
-  private final LongObjectMap<ProducerStateEntry> producers = new LongObjectHashMap<>(4);
+  private LongObjectMap<ProducerStateEntry> producers = new LongObjectHashMap<>(4);
   private final TreeMap<Long, Long> openTxns = new TreeMap<>();
   private final TreeMap<Long, UnreplicatedTxn> unreplicatedTxns = new TreeMap<>();
   private final String partition;
@@ -58,6 +58,10 @@ public final class ProducerStateManager {
     return producer != null
         && producer.txnFirstOffset != ProducerStateEntry.NO_OFFSET
         && producer.epoch == batch.producerEpoch();
+  }
+
+  int size() {
+    return producers.size();
   }
 
   /** Returns all producers in no particular order. */
@@ -315,6 +319,12 @@ public final class ProducerStateManager {
     }
     for (long producerId : expired) {
       producers.remove(producerId);
+    }
+    if (expired.size() > producers.size()) {
+      // The table never shrinks by itself.
+      LongObjectMap<ProducerStateEntry> remaining = new LongObjectHashMap<>(4);
+      remaining.putAll(producers);
+      producers = remaining;
     }
     return expired.size();
   }

@@ -154,6 +154,10 @@ public final class TxnVerificationState {
     pending.clear();
   }
 
+  int size() {
+    return pending.size();
+  }
+
   /** Removes pending verifications whose batches were never retried. */
   public void expire(long nowMs, long expirationMs) {
     pending.values().removeIf(verification -> nowMs - verification.createdMs >= expirationMs);
