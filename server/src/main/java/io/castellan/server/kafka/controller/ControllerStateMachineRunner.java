@@ -40,6 +40,8 @@ public final class ControllerStateMachineRunner
   private static final Logger log = LoggerFactory.getLogger(ControllerStateMachineRunner.class);
   private static final int INITIAL_REBALANCE_DELAY_MS = 5000;
   private static final int TOO_LARGE_RETRY_MS = 10_000;
+  private static final int NO_ROOM_RETRY_MS = 2000;
+  private static final int NO_ROOM_LOG_MS = 60_000;
 
   /** The maximum number of partitions listed in one log line. */
   private static final int MAX_LOGGED_PARTITIONS = 10;
@@ -75,6 +77,7 @@ public final class ControllerStateMachineRunner
 
   private boolean started;
   private boolean stopped;
+  private long nextNoRoomLogMs = Long.MIN_VALUE;
 
   private record WatchEvent(EventType type, String path) {}
 
@@ -299,6 +302,32 @@ public final class ControllerStateMachineRunner
   }
 
   @Override
+  public void onStatesRefused(List<TopicPartition> partitions, Runnable retry) {
+    String topic = partitions.get(0).topic();
+    execute(controller.onStateRefused(partitions.get(0)));
+    if (lane.clock().monotonicMs() >= nextNoRoomLogMs) {
+      nextNoRoomLogMs = lane.clock().monotonicMs() + NO_ROOM_LOG_MS;
+      log.error(
+          "ZooKeeper has no room for partition states, so their leaders cannot be set; will retry. Delete topics or znodes, or raise ZooKeeper's heap or quota topic={}",
+          topic);
+    }
+    var unused =
+        lane.schedule(
+            NO_ROOM_RETRY_MS,
+            () -> {
+              if (stopped) {
+                return;
+              }
+              if (controller.isMarkedForDeletion(topic)) {
+                // Give up the write, because the deletion waits for it.
+                partitions.forEach(partition -> execute(controller.onStateUnreadable(partition)));
+              } else {
+                retry.run();
+              }
+            });
+  }
+
+  @Override
   public void onTopicWritten(String topic, int version) {
     execute(controller.onTopicWritten(topic, version));
     if (version < 0) {
@@ -310,7 +339,7 @@ public final class ControllerStateMachineRunner
   public void onTopicZnodeTooLarge(String topic) {
     log.error(
         "Cannot write the topic's assignment because it exceeds the maximum znode size"
-            + " (jute.maxbuffer). Reassign fewer partitions at a time topic={}",
+            + " (jute.maxbuffer), or ZooKeeper has no room. Reassign fewer partitions at a time topic={}",
         topic);
     execute(controller.onTopicZnodeTooLarge(topic));
     var unused =

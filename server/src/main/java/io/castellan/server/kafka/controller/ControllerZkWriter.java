@@ -19,6 +19,8 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,9 +59,12 @@ final class ControllerZkWriter {
 
     /**
      * Called when a topic's replica assignment could not be written, because the topic's znode
-     * would exceed ZooKeeper's size limit.
+     * would exceed ZooKeeper's size limit, quota or heap.
      */
     void onTopicZnodeTooLarge(String topic);
+
+    /** Called when ZooKeeper has no room for states of one topic. Their write stays in flight. */
+    void onStatesRefused(List<TopicPartition> partitions, Runnable retry);
 
     /** Called when a topic's znodes have been deleted. */
     void onTopicDeleted(String topic);
@@ -139,7 +144,8 @@ final class ControllerZkWriter {
           if (result.isOk()) {
             SetData.Response written = (SetData.Response) result.get().get(0);
             listener.onTopicWritten(set.topic(), written.stat().version());
-          } else if (result.error() == KeeperError.MARSHALLING_ERROR) {
+          } else if (result.error() == KeeperError.MARSHALLING_ERROR
+              || result.error() == KeeperError.QUOTA_EXCEEDED) {
             listener.onTopicZnodeTooLarge(set.topic());
           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
             listener.onTopicWritten(set.topic(), -1);
@@ -187,6 +193,8 @@ final class ControllerZkWriter {
             return;
           } else if (sets.size() > 1) {
             sets.forEach(set -> setStates(List.of(set)));
+          } else if (result.error() == KeeperError.QUOTA_EXCEEDED) {
+            listener.onStatesRefused(List.of(sets.get(0).topicPartition()), () -> setStates(sets));
           } else {
             listener.onStateConflict(sets.get(0).topicPartition());
           }
@@ -225,6 +233,15 @@ final class ControllerZkWriter {
                 versions.put(new TopicPartition(create.topic(), state.getKey()), 0);
               }
               listener.onStatesWritten(versions);
+            } else if (result.error() == KeeperError.QUOTA_EXCEEDED) {
+              SortedMap<Integer, PartitionStateZnode> refused = new TreeMap<>();
+              batch.forEach(state -> refused.put(state.getKey(), state.getValue()));
+              listener.onStatesRefused(
+                  refused.keySet().stream()
+                      .map(index -> new TopicPartition(create.topic(), index))
+                      .toList(),
+                  () ->
+                      createStates(new ControllerZnodeWrite.CreateStates(create.topic(), refused)));
             } else if (result.error() != KeeperError.SESSION_EXPIRED) {
               batch.forEach(state -> createState(create.topic(), state.getKey(), state.getValue()));
             }
@@ -234,11 +251,17 @@ final class ControllerZkWriter {
 
   private void createState(String topic, int partition, PartitionStateZnode state) {
     TopicPartition topicPartition = new TopicPartition(topic, partition);
+    Runnable onRefused =
+        () ->
+            listener.onStatesRefused(
+                List.of(topicPartition), () -> createState(topic, partition, state));
     ensureExists(
         PartitionStateZnode.partitionsPath(topic),
+        onRefused,
         () ->
             ensureExists(
                 PartitionStateZnode.partitionPath(topic, partition),
+                onRefused,
                 () ->
                     fencedWriter.write(
                         List.of(createStateOp(topic, partition, state.encode(format))),
@@ -247,6 +270,8 @@ final class ControllerZkWriter {
                             listener.onStatesWritten(Map.of(topicPartition, 0));
                           } else if (result.error() == KeeperError.NODE_EXISTS) {
                             listener.onStateConflict(topicPartition);
+                          } else if (result.error() == KeeperError.QUOTA_EXCEEDED) {
+                            onRefused.run();
                           } else if (result.error() != KeeperError.SESSION_EXPIRED) {
                             log.warn(
                                 "Failed to create the partition state znode partition={} error={}",
@@ -256,11 +281,13 @@ final class ControllerZkWriter {
                         })));
   }
 
-  private void ensureExists(String path, Runnable done) {
+  private void ensureExists(String path, Runnable onRefused, Runnable done) {
     fencedWriter.write(
         List.of(createPersistentOp(path)),
         result -> {
-          if (result.error() != KeeperError.SESSION_EXPIRED) {
+          if (result.error() == KeeperError.QUOTA_EXCEEDED) {
+            onRefused.run();
+          } else if (result.error() != KeeperError.SESSION_EXPIRED) {
             // Continue after any error except session expiry. If this parent znode is still
             // missing, the creation of its child fails and reports the error.
             done.run();

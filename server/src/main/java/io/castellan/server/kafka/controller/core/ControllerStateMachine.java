@@ -341,6 +341,21 @@ public final class ControllerStateMachine {
   }
 
   /**
+   * Handles a state write for which ZooKeeper has no room. A new partition is published without a
+   * leader, so that its topic can be seen and deleted.
+   */
+  public ControllerEventSideEffects onStateRefused(TopicPartition topicPartition) {
+    ControllerPartitionState partition = context.find(topicPartition);
+    return onTopic(
+        topicPartition.topic(),
+        (topic, output) -> {
+          if (partition != null && partition.state == null && !topic.deleting) {
+            output.markTopicChanged(topic);
+          }
+        });
+  }
+
+  /**
    * Handles a partition state write that failed because the existing znode cannot be parsed. The
    * partition stays unchanged until another event affects it, and callers that wait for the write
    * are notified.
