@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,9 @@ public final class AutoTopicCreationManager {
   private final BrokerConfig config;
   private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
   private final Set<String> loggedFailures = ConcurrentHashMap.newKeySet();
+
+  /** The topics whose last attempt found no room. The next request for one is told so. */
+  private final Set<String> refused = ConcurrentHashMap.newKeySet();
 
   public AutoTopicCreationManager(
       MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
@@ -75,24 +79,38 @@ public final class AutoTopicCreationManager {
       }
       return e.error().code();
     }
+    boolean isInternal = TopicNames.isInternal(topic);
+    if (refused.remove(topic)
+        || !(isInternal || zkStores.topicAdmin().hasRoom(topic, validated.replicas()))) {
+      return ErrorCode.POLICY_VIOLATION;
+    }
     if (inFlight.add(topic)) {
-      zkStores
-          .topicAdmin()
-          .createTopic(
-              topic,
-              validated.replicas(),
-              validated.config(),
-              error -> {
-                inFlight.remove(topic);
-                loggedFailures.remove(topic);
-                if (error == ErrorCode.NONE) {
-                  log.info("Created a topic on first use topic={}", topic);
-                } else if (error != ErrorCode.TOPIC_ALREADY_EXISTS) { // Another request was first.
-                  log.info("Cannot create a topic on first use topic={} error={}", topic, error);
-                }
-              });
+      Consumer<ErrorCode> done = error -> onCreated(topic, error);
+      if (isInternal) {
+        zkStores
+            .topicAdmin()
+            .createRegardless(topic, validated.replicas(), validated.config(), done);
+      } else {
+        zkStores.topicAdmin().createTopic(topic, validated.replicas(), validated.config(), done);
+      }
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;
+  }
+
+  private void onCreated(String topic, ErrorCode error) {
+    if (error == ErrorCode.POLICY_VIOLATION) {
+      if (refused.size() >= MAX_TOPICS) {
+        refused.clear();
+      }
+      refused.add(topic);
+    }
+    inFlight.remove(topic);
+    loggedFailures.remove(topic);
+    if (error == ErrorCode.NONE) {
+      log.info("Created a topic on first use topic={}", topic);
+    } else if (error != ErrorCode.TOPIC_ALREADY_EXISTS) { // Another request was first.
+      log.info("Cannot create a topic on first use topic={} error={}", topic, error);
+    }
   }
 
   /** Returns how many topics may be auto-created at the same time. */

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.membership;
 
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.zk.data.AclChangeNotificationZnode;
@@ -32,7 +34,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
   private final Lane lane;
   private final ZkClient zk;
   private final RetryingZkClient znodes;
-  private final KafkaAclStore store;
+  private final Scope state = StateBudget.PROCESS.scope(); private final KafkaAclStore store;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private boolean closed;
 
@@ -51,7 +53,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
             lane,
             new SessionEventHandler());
     this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
-    this.store = new KafkaAclStore(znodes, lane, lane.clock()::wallClockMs);
+    this.store = new KafkaAclStore(znodes, lane, state, lane.clock()::wallClockMs);
   }
 
   /**
@@ -119,7 +121,7 @@ public final class AuthorizerZkSession implements AutoCloseable {
           closed = true;
           znodes.close();
         });
-    zk.close();
+    zk.close(); state.close();
   }
 
   private final class SessionEventHandler implements ZkSessionEventListener {

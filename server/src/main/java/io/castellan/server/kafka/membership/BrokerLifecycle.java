@@ -4,6 +4,8 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.controller.ControllerElector;
@@ -61,6 +63,7 @@ public final class BrokerLifecycle implements AutoCloseable {
   private final BrokerZkSessionCredentialsFile sessionFile;
   private final ZkClient zk;
   private final RetryingZkClient znodes;
+  private final Scope state = StateBudget.PROCESS.scope();
   private final MetadataCache metadataCache;
   private final ZkStores zkStores;
   private final ControllerClient controllerClient;
@@ -88,7 +91,7 @@ public final class BrokerLifecycle implements AutoCloseable {
     this.clientFactory = clientFactory;
     this.lane = lane;
     this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
-    this.metadataCache = new MetadataCache(lane, this::onImagePublished);
+    this.metadataCache = new MetadataCache(lane, state, this::onImagePublished);
     ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
     // With a KRaft-style config, the ZooKeeper client needs no SASL login, because the controller
     // listener has already authenticated the connection.
@@ -103,7 +106,7 @@ public final class BrokerLifecycle implements AutoCloseable {
     this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
     this.zkStores =
         new ZkStores(
-            znodes, membershipConfig.format(), lane, metadataCache, this::activeController);
+            znodes, membershipConfig.format(), lane, state, metadataCache, this::activeController);
     this.controllerClient =
         new ControllerClient(
             membershipConfig, clientFactory, lane, metadataCache, zkStores, this::onControllerDown);
@@ -284,6 +287,7 @@ public final class BrokerLifecycle implements AutoCloseable {
       // closed. Otherwise keep them, so that the broker can close the old session when it restarts.
       sessionFile.clear();
     }
+    state.close();
   }
 
   /**

@@ -1,7 +1,11 @@
 package io.castellan.server.kafka.membership;
 
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.metadata.MetadataSize;
 import io.castellan.server.lane.Lane;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +27,9 @@ public final class MetadataCache {
   public static final long NO_TIMEOUT_MS = Long.MAX_VALUE >> 24;
 
   private final Lane lane;
+  private final MetadataSize size = new MetadataSize();
+  private final Account topicAccount;
+  private final Account configAccount;
   private final MetadataUpdateWaitQueue imageWaiters;
   private final Consumer<ClusterImage> onPublished;
   private volatile ClusterImage image = ClusterImage.empty("");
@@ -34,7 +41,9 @@ public final class MetadataCache {
    * Creates a metadata cache. Each new cluster image is passed to {@code onPublished} first, and
    * then to the other listeners.
    */
-  MetadataCache(Lane lane, Consumer<ClusterImage> onPublished) {
+  MetadataCache(Lane lane, Scope state, Consumer<ClusterImage> onPublished) {
+    this.topicAccount = state.open(StateKind.TOPICS);
+    this.configAccount = state.open(StateKind.ACLS);
     this.lane = lane;
     this.imageWaiters = new MetadataUpdateWaitQueue(lane);
     this.onPublished = onPublished;
@@ -103,6 +112,9 @@ public final class MetadataCache {
       ClusterMetadataDelta delta = pendingDelta;
       pendingDelta = new ClusterMetadataDelta();
       ClusterImage before = image;
+      size.apply(before, delta);
+      topicAccount.set(size.topicBytes());
+      configAccount.set(size.configBytes());
       image = before.apply(delta);
       onPublished.accept(image);
       for (BiConsumer<ClusterImage, ClusterImage> listener : imageListeners) {

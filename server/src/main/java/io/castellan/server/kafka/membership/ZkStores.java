@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.membership;
 
+import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
@@ -28,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 public final class ZkStores {
   private final RetryingZkClient znodes;
   private final Lane lane;
+  private final Scope state;
   private final MetadataCache metadataCache;
   private final Supplier<@Nullable ControllerStateMachineRunner> activeController;
   private final KafkaAclStore aclStore;
@@ -46,16 +48,18 @@ public final class ZkStores {
       RetryingZkClient znodes,
       KafkaZnodeSchemaVersions format,
       Lane lane,
+      Scope state,
       MetadataCache metadataCache,
       Supplier<@Nullable ControllerStateMachineRunner> activeController) {
     this.znodes = znodes;
     this.format = format;
     this.lane = lane;
+    this.state = state;
     this.metadataCache = metadataCache;
     this.activeController = activeController;
     this.unsupportedTopics = new UnsupportedTopics(znodes, lane);
-    this.aclStore = new KafkaAclStore(znodes, lane, lane.clock()::wallClockMs);
-    this.tokenStore = new ZkDelegationTokenStore(znodes, lane, lane.clock()::wallClockMs);
+    this.aclStore = new KafkaAclStore(znodes, lane, state, lane.clock()::wallClockMs);
+    this.tokenStore = new ZkDelegationTokenStore(znodes, lane, state, lane.clock()::wallClockMs);
   }
 
   /**
@@ -68,12 +72,12 @@ public final class ZkStores {
 
   /** Returns a writer for topics, partitions and their configs. */
   public ZkTopicAdmin topicAdmin() {
-    return new ZkTopicAdmin(metadataCache, activeController, znodes, lane, format);
+    return new ZkTopicAdmin(metadataCache, activeController, znodes, lane, state, format);
   }
 
   /** Returns a writer for the dynamic configs of entities such as topics, brokers and users. */
   public ZkEntityConfigAdmin entityAdmin() {
-    return new ZkEntityConfigAdmin(znodes, lane);
+    return new ZkEntityConfigAdmin(znodes, lane, state);
   }
 
   /** Returns the topics that this broker refuses to serve. */

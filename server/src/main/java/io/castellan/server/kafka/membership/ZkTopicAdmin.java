@@ -1,9 +1,13 @@
 package io.castellan.server.kafka.membership;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
+import io.castellan.server.kafka.metadata.MetadataSize;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
@@ -39,7 +43,11 @@ import org.slf4j.LoggerFactory;
 public final class ZkTopicAdmin {
   private static final Logger log = LoggerFactory.getLogger(ZkTopicAdmin.class);
 
+  /** How long room stays reserved for partitions that do not appear in the metadata. */
+  private static final int RESERVATION_MS = 60_000;
+
   private final MetadataCache metadataCache;
+  private final Scope state;
   private final Supplier<@Nullable ControllerStateMachineRunner> activeController;
   private final RetryingZkClient znodes;
   private final Executor lane;
@@ -50,7 +58,9 @@ public final class ZkTopicAdmin {
       Supplier<@Nullable ControllerStateMachineRunner> activeController,
       RetryingZkClient znodes,
       Executor lane,
+      Scope state,
       KafkaZnodeSchemaVersions format) {
+    this.state = state;
     this.metadataCache = metadataCache;
     this.activeController = activeController;
     this.znodes = znodes;
@@ -122,9 +132,77 @@ public final class ZkTopicAdmin {
    * replica assignment is written.
    *
    * @param replicas the replica assignment by partition
-   * @param done receives {@code NONE}, {@code TOPIC_ALREADY_EXISTS} or the error of a failed write
+   * @param done receives {@code NONE}, {@code TOPIC_ALREADY_EXISTS}, {@code POLICY_VIOLATION} if
+   *     there is no room, or the error of a failed write
    */
   public void createTopic(
+      String topic,
+      SortedMap<Integer, List<Integer>> replicas,
+      Map<String, String> config,
+      Consumer<ErrorCode> done) {
+    lane.execute(
+        () ->
+            withRoom(
+                topic,
+                true,
+                replicas,
+                config,
+                done,
+                reserved -> createRegardless(topic, replicas, config, reserved)));
+  }
+
+  /** Returns whether the heap has room for a topic now. Reserves nothing. */
+  public boolean hasRoom(String topic, SortedMap<Integer, List<Integer>> replicas) {
+    return state
+        .budget()
+        .admitsNew(StateKind.TOPICS, MetadataSize.ofPartitions(topic, true, replicas.values()));
+  }
+
+  /**
+   * Runs a write if there is room, and reserves that room until the metadata has the partitions.
+   */
+  private void withRoom(
+      String topic,
+      boolean isNew,
+      SortedMap<Integer, List<Integer>> replicas,
+      Map<String, String> config,
+      Consumer<ErrorCode> done,
+      Consumer<Consumer<ErrorCode>> write) {
+    long topicBytes = MetadataSize.ofPartitions(topic, isNew, replicas.values());
+    long configBytes = MetadataSize.ofConfig(topic, config);
+    Account topics = state.open(StateKind.TOPICS);
+    Account configs = state.open(StateKind.ACLS);
+    if (!topics.admitsNew(topicBytes) || !configs.admitsNew(configBytes)) {
+      done.accept(ErrorCode.POLICY_VIOLATION);
+      return;
+    }
+    topics.add(topicBytes);
+    configs.add(configBytes);
+    Runnable release =
+        () -> {
+          topics.close();
+          configs.close();
+        };
+    int last = replicas.lastKey();
+    write.accept(
+        error -> {
+          if (error == ErrorCode.NONE) {
+            metadataCache.awaitImage(
+                image -> image.partition(topic, last) != null,
+                RESERVATION_MS,
+                image -> release.run(),
+                release);
+          } else {
+            release.run();
+          }
+          done.accept(error);
+        });
+  }
+
+  /**
+   * Like {@link #createTopic}, but whether or not the heap has room: for the coordinators' topics.
+   */
+  public void createRegardless(
       String topic,
       SortedMap<Integer, List<Integer>> replicas,
       Map<String, String> config,
@@ -267,17 +345,27 @@ public final class ZkTopicAdmin {
    * @param done receives {@code NONE} or the error of a failed write
    */
   public void requestDeletion(String topic, Consumer<ErrorCode> done) {
-    lane.execute(
-        () ->
-            znodes.create(
-                TopicDeletionMarkerZnode.path(topic),
-                null,
-                CreateMode.PERSISTENT,
-                result ->
-                    done.accept(
-                        result.isOk() || result.error() == KeeperError.NODE_EXISTS
-                            ? ErrorCode.NONE
-                            : ZkToKafkaErrorMapper.toErrorCode(result.error()))));
+    lane.execute(() -> markForDeletion(topic, CreateMode.PERSISTENT, done));
+  }
+
+  private void markForDeletion(String topic, CreateMode mode, Consumer<ErrorCode> done) {
+    znodes.create(
+        TopicDeletionMarkerZnode.path(topic),
+        null,
+        mode,
+        result -> {
+          if (result.error() == KeeperError.QUOTA_EXCEEDED && mode == CreateMode.PERSISTENT) {
+            // Deleting topics is how a full ZooKeeper gets room, and ephemeral znodes have their
+            // own. If
+            // the session ends before the deletion does, it has to be requested again.
+            markForDeletion(topic, CreateMode.EPHEMERAL, done);
+          } else {
+            done.accept(
+                result.isOk() || result.error() == KeeperError.NODE_EXISTS
+                    ? ErrorCode.NONE
+                    : ZkToKafkaErrorMapper.toErrorCode(result.error()));
+          }
+        });
   }
 
   /**
@@ -300,12 +388,20 @@ public final class ZkTopicAdmin {
    * @param added the replicas of each new partition
    * @param done receives {@code NONE}, {@code UNKNOWN_TOPIC_OR_PARTITION}, {@code
    *     REASSIGNMENT_IN_PROGRESS}, {@code INVALID_PARTITIONS} if one of the partitions already
-   *     exists, {@code REQUEST_TIMED_OUT}, or {@code UNKNOWN_SERVER_ERROR} if the topic's znode
-   *     cannot be parsed
+   *     exists, {@code POLICY_VIOLATION} if there is no room, {@code REQUEST_TIMED_OUT}, or {@code
+   *     UNKNOWN_SERVER_ERROR} if the topic's znode cannot be parsed
    */
   public void addPartitions(
       String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done) {
-    lane.execute(() -> addPartitionsOnLane(topic, added, done));
+    lane.execute(
+        () ->
+            withRoom(
+                topic,
+                false,
+                added,
+                Map.of(),
+                done,
+                reserved -> addPartitionsOnLane(topic, added, reserved)));
   }
 
   private void addPartitionsOnLane(

@@ -53,6 +53,7 @@ final class SingleBrokerTestCluster implements AutoCloseable {
                     "dataDir", root.resolve("zk").toString(),
                     "clientPort", "0",
                     "clientPortAddress", "127.0.0.1",
+                    "enforceQuota", "true",
                     "preAllocSize", "64"),
                 Map.of()),
             transport,

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics.Response.DeletableTopicResult;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -167,7 +168,8 @@ public final class DeleteTopicsHandler
         topic.name(),
         error -> {
           if (error != ErrorCode.NONE) {
-            done.accept(toResult(topic.name(), topic.id(), error, null));
+            done.accept(
+                toResult(topic.name(), topic.id(), error, KafkaAdminApiError.of(error).message()));
             return;
           }
           metadataCache.awaitImage(

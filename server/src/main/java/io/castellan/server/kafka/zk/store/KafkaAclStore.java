@@ -1,6 +1,10 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.HeapSize;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -56,9 +60,14 @@ public final class KafkaAclStore {
   private static final Set<KafkaAclEntry> DENY_ALL =
       Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, false));
 
+  private static final int RESOURCE_BYTES = 320;
+  private static final int ENTRY_BYTES = 100;
+
   private final RetryingZkClient znodes;
   private final KafkaClusterZnodeReader reader;
   private final Executor lane;
+  private final Scope state;
+  private final Account account;
   private final LongSupplier wallClockMs;
   private final Map<String, Long> lastSequences = new HashMap<>();
   private final CompletableFuture<Void> initialLoad = new CompletableFuture<>();
@@ -79,7 +88,10 @@ public final class KafkaAclStore {
    */
   private boolean reloadPending;
 
-  public KafkaAclStore(RetryingZkClient znodes, Executor lane, LongSupplier wallClockMs) {
+  public KafkaAclStore(
+      RetryingZkClient znodes, Executor lane, Scope state, LongSupplier wallClockMs) {
+    this.state = state;
+    this.account = state.open(StateKind.ACLS);
     this.znodes = znodes;
     this.reader = new KafkaClusterZnodeReader(znodes);
     this.lane = lane;
@@ -193,6 +205,8 @@ public final class KafkaAclStore {
           acls.size());
     } else {
       acls = loaded;
+      account.set(0);
+      loaded.forEach((pattern, entries) -> account.add(heapBytes(pattern, entries)));
     }
     publish(() -> initialLoad.complete(null));
     if (reloadPending) {
@@ -311,11 +325,28 @@ public final class KafkaAclStore {
    * applied to that load's partial result, so that it is not lost when the load completes.
    */
   private void put(ResourcePattern pattern, Set<KafkaAclEntry> entries, Runnable done) {
+    account.add(
+        heapBytes(pattern, entries) - heapBytes(pattern, acls.getOrDefault(pattern, Set.of())));
     set(acls, pattern, entries);
     if (loading != null) {
       set(loading, pattern, entries);
     }
     publish(done);
+  }
+
+  private static long heapBytes(ResourcePattern pattern, Set<KafkaAclEntry> entries) {
+    if (entries.isEmpty()) {
+      return 0;
+    }
+    // DescribeAcls may list them all.
+    long bytes = RESOURCE_BYTES + HeapSize.ofListedName(pattern.name());
+    for (KafkaAclEntry entry : entries) {
+      bytes +=
+          ENTRY_BYTES
+              + HeapSize.ofListedName(entry.principal())
+              + HeapSize.ofListedName(entry.host());
+    }
+    return bytes;
   }
 
   private static void set(
@@ -401,7 +432,18 @@ public final class KafkaAclStore {
       ResourcePattern pattern,
       UnaryOperator<Set<KafkaAclEntry>> updater,
       Consumer<ErrorCode> done) {
-    lane.execute(() -> updateOnLane(pattern, updater, null, done));
+    Account reserved = state.open(StateKind.ACLS);
+    lane.execute(
+        () ->
+            updateOnLane(
+                pattern,
+                updater,
+                null,
+                reserved,
+                error -> {
+                  reserved.close();
+                  done.accept(error);
+                }));
   }
 
   /**
@@ -415,6 +457,7 @@ public final class KafkaAclStore {
       ResourcePattern pattern,
       UnaryOperator<Set<KafkaAclEntry>> updater,
       @Nullable Set<KafkaAclEntry> attempted,
+      Account reserved,
       Consumer<ErrorCode> done) {
     String path = ResourceAclZnode.path(pattern);
     znodes.read(
@@ -436,7 +479,7 @@ public final class KafkaAclStore {
             return;
           }
           if (before.equals(attempted)) {
-            notifyChange(pattern, before, done);
+            notifyChange(pattern, acls.getOrDefault(pattern, Set.of()), before, done);
             return;
           }
           Set<KafkaAclEntry> after = updater.apply(new LinkedHashSet<>(before));
@@ -444,14 +487,21 @@ public final class KafkaAclStore {
             done.accept(ErrorCode.NONE);
             return;
           }
+          long growth = heapBytes(pattern, after) - heapBytes(pattern, before);
+          reserved.set(0);
+          if (!(before.isEmpty() ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
+            done.accept(ErrorCode.POLICY_VIOLATION);
+            return;
+          }
+          reserved.set(Math.max(0, growth));
           Consumer<KeeperError> outcome =
               error -> {
                 switch (error) {
-                  case OK -> notifyChange(pattern, after, done);
+                  case OK -> notifyChange(pattern, before, after, done);
                   // Another client changed the ACLs first, so read them again and reapply the
                   // update.
                   case BAD_VERSION, NODE_EXISTS, NO_NODE ->
-                      updateOnLane(pattern, updater, after, done);
+                      updateOnLane(pattern, updater, after, reserved, done);
                   default -> done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
                 }
               };
@@ -484,13 +534,24 @@ public final class KafkaAclStore {
   }
 
   private void notifyChange(
-      ResourcePattern pattern, Set<KafkaAclEntry> after, Consumer<ErrorCode> done) {
+      ResourcePattern pattern,
+      Set<KafkaAclEntry> before,
+      Set<KafkaAclEntry> after,
+      Consumer<ErrorCode> done) {
     znodes.create(
         AclChangeNotificationZnode.pathPrefix(pattern),
         AclChangeNotificationZnode.encode(pattern),
         CreateMode.PERSISTENT_SEQUENTIAL,
         created -> {
-          put(pattern, after, () -> done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error())));
+          Runnable respond = () -> done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error()));
+          if (created.error() == KeeperError.QUOTA_EXCEEDED) {
+            znodes.restore(
+                ResourceAclZnode.path(pattern),
+                before.isEmpty() ? null : ResourceAclZnode.encode(before),
+                respond);
+          } else {
+            put(pattern, after, respond);
+          }
         });
   }
 }

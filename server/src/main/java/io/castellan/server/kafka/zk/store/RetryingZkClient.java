@@ -217,6 +217,30 @@ public final class RetryingZkClient {
         });
   }
 
+  /**
+   * Takes back a write whose change notification found no room, so that a refused change does not
+   * take effect at the next restart.
+   *
+   * @param before the previous data; null if the znode did not exist
+   */
+  void restore(String path, byte @Nullable [] before, Runnable done) {
+    Consumer<KeeperError> restored =
+        error -> {
+          if (error != KeeperError.OK) {
+            log.error(
+                "Cannot undo a change that ZooKeeper had no room to announce. Make room and set it again path={} error={}",
+                path,
+                error);
+          }
+          done.run();
+        };
+    if (before == null) {
+      delete(path, restored);
+    } else {
+      put(path, before, restored);
+    }
+  }
+
   public void children(
       String path, boolean watch, Consumer<ZkOperationResult<GetChildren.Response>> done) {
     retryOnConnectionLoss(callback -> zk.getChildren(path, watch, callback), done);

@@ -79,7 +79,12 @@ public final class ZkConsumerOffsetStore implements LegacyZkOffsetStorage {
     if (error != KeeperError.OK) {
       log.warn("Failed to commit offset to ZooKeeper path={} error={}", path, error);
     }
-    done.accept(error == KeeperError.OK ? ErrorCode.NONE : ErrorCode.UNKNOWN_SERVER_ERROR);
+    done.accept(
+        switch (error) {
+          case OK -> ErrorCode.NONE;
+          case QUOTA_EXCEEDED -> ErrorCode.INVALID_COMMIT_OFFSET_SIZE;
+          default -> ErrorCode.UNKNOWN_SERVER_ERROR;
+        });
   }
 
   @Override

@@ -1,6 +1,10 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.HeapSize;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
@@ -19,6 +23,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,7 +39,12 @@ public final class ZkDelegationTokenStore {
   /** How long a change notification is kept so that every broker sees it. */
   private static final long NOTIFICATION_RETENTION_MS = TimeUnit.MINUTES.toMillis(15);
 
+  /** A token's map entry and SCRAM credentials. */
+  private static final int TOKEN_BYTES = 800;
+
   private final RetryingZkClient znodes;
+  private final Scope state;
+  private final Account account;
   private final KafkaClusterZnodeReader reader;
   private final Executor lane;
   private final LongSupplier wallClockMs;
@@ -42,7 +52,10 @@ public final class ZkDelegationTokenStore {
   private boolean watching;
   private volatile Map<String, DelegationToken> tokens = Map.of();
 
-  public ZkDelegationTokenStore(RetryingZkClient znodes, Executor lane, LongSupplier wallClockMs) {
+  public ZkDelegationTokenStore(
+      RetryingZkClient znodes, Executor lane, Scope state, LongSupplier wallClockMs) {
+    this.state = state;
+    this.account = state.open(StateKind.ACLS);
     this.znodes = znodes;
     this.reader = new KafkaClusterZnodeReader(znodes);
     this.lane = lane;
@@ -121,6 +134,7 @@ public final class ZkDelegationTokenStore {
           Map<String, DelegationToken> kept = new HashMap<>(tokens);
           kept.keySet().retainAll(new HashSet<>(found));
           tokens = Map.copyOf(kept);
+          account.set(kept.values().stream().mapToLong(ZkDelegationTokenStore::heapBytes).sum());
           znodes.forEach(found, this::read, done);
         });
   }
@@ -150,13 +164,17 @@ public final class ZkDelegationTokenStore {
 
   private void cachePut(DelegationToken token) {
     Map<String, DelegationToken> updated = new HashMap<>(tokens);
-    updated.put(token.id(), token);
+    account.add(heapBytes(token) - heapBytes(updated.put(token.id(), token)));
     tokens = Map.copyOf(updated);
+  }
+
+  private static long heapBytes(@Nullable DelegationToken token) {
+    return token == null ? 0 : TOKEN_BYTES + HeapSize.of(token);
   }
 
   private void cacheRemove(String id) {
     Map<String, DelegationToken> updated = new HashMap<>(tokens);
-    updated.remove(id);
+    account.add(-heapBytes(updated.remove(id)));
     tokens = Map.copyOf(updated);
   }
 
@@ -231,9 +249,35 @@ public final class ZkDelegationTokenStore {
     String path = DelegationTokenZnode.path(token.id());
     byte[] data = DelegationTokenZnode.encode(token);
     lane.execute(
-        () ->
-            znodes.put(
-                path, data, error -> onWritten(error, token.id(), () -> cachePut(token), done)));
+        () -> {
+          boolean isNew = !tokens.containsKey(token.id());
+          Account reserved = state.open(StateKind.ACLS);
+          long growth = isNew ? heapBytes(token) : 0;
+          if (!reserved.admitsNew(growth)) {
+            done.accept(ErrorCode.POLICY_VIOLATION);
+            return;
+          }
+          reserved.add(growth);
+          znodes.put(
+              path,
+              data,
+              error ->
+                  onWritten(
+                      error,
+                      token.id(),
+                      () -> cachePut(token),
+                      outcome -> {
+                        reserved.close();
+                        if (isNew
+                            && error == KeeperError.OK
+                            && outcome == ErrorCode.POLICY_VIOLATION) {
+                          cacheRemove(token.id());
+                          znodes.restore(path, null, () -> done.accept(outcome));
+                        } else {
+                          done.accept(outcome);
+                        }
+                      }));
+        });
   }
 
   /**

@@ -1,6 +1,10 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
+import io.castellan.server.kafka.metadata.MetadataSize;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
@@ -32,8 +36,10 @@ public final class ZkEntityConfigAdmin {
 
   private final RetryingZkClient znodes;
   private final Executor lane;
+  private final Scope state;
 
-  public ZkEntityConfigAdmin(RetryingZkClient znodes, Executor lane) {
+  public ZkEntityConfigAdmin(RetryingZkClient znodes, Executor lane, Scope state) {
+    this.state = state;
     this.znodes = znodes;
     this.lane = lane;
   }
@@ -118,11 +124,32 @@ public final class ZkEntityConfigAdmin {
       Map<String, String> config,
       Runnable onConflict,
       Consumer<ErrorCode> done) {
+    long growth =
+        MetadataSize.ofConfig(entityPath, config)
+            - MetadataSize.ofConfig(entityPath, expected.config);
+    Account reserved = state.open(StateKind.ACLS);
     Replacement replacement =
-        new Replacement(entityPath, expected, EntityConfigZnode.encode(config), onConflict, done);
+        new Replacement(
+            entityPath,
+            expected,
+            EntityConfigZnode.encode(config),
+            () -> {
+              reserved.close();
+              onConflict.run();
+            },
+            error -> {
+              reserved.close();
+              done.accept(error);
+            });
     boolean keepWhenEmpty = entityPath.startsWith("topics/") || entityPath.startsWith("brokers/");
     lane.execute(
         () -> {
+          boolean isNew = expected.config.isEmpty() && !entityPath.startsWith("brokers/");
+          if (!(isNew ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
+            done.accept(ErrorCode.POLICY_VIOLATION);
+            return;
+          }
+          reserved.add(Math.max(0, growth));
           if (config.isEmpty() && !keepWhenEmpty && expected.version != NO_ZNODE) {
             remove(replacement);
           } else if (expected.version == NO_ZNODE) {
@@ -274,7 +301,20 @@ public final class ZkEntityConfigAdmin {
           ConfigChangeNotificationZnode.PREFIX,
           ConfigChangeNotificationZnode.encode(replacement.entityPath),
           CreateMode.PERSISTENT_SEQUENTIAL,
-          created -> replacement.done.accept(ZkToKafkaErrorMapper.toErrorCode(created.error())));
+          created -> onNotified(replacement, created.error()));
+    }
+  }
+
+  private void onNotified(Replacement replacement, KeeperError error) {
+    Runnable respond = () -> replacement.done.accept(ZkToKafkaErrorMapper.toErrorCode(error));
+    if (error == KeeperError.QUOTA_EXCEEDED) {
+      VersionedConfig before = replacement.expected;
+      znodes.restore(
+          replacement.path(),
+          before.version == NO_ZNODE ? null : EntityConfigZnode.encode(before.config),
+          respond);
+    } else {
+      respond.run();
     }
   }
 }

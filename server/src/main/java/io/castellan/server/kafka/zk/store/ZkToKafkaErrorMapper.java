@@ -12,9 +12,10 @@ public final class ZkToKafkaErrorMapper {
     return switch (result) {
       case OK -> ErrorCode.NONE;
       case NO_AUTH -> ErrorCode.CLUSTER_AUTHORIZATION_FAILED;
-      // The data exceeds the znode size limit. POLICY_VIOLATION is returned because clients do not
-      // retry it.
-      case MARSHALLING_ERROR -> ErrorCode.POLICY_VIOLATION;
+      // The data exceeds the znode size limit, or ZooKeeper has no room. POLICY_VIOLATION is
+      // returned
+      // because clients do not retry it.
+      case MARSHALLING_ERROR, QUOTA_EXCEEDED -> ErrorCode.POLICY_VIOLATION;
       // Any other error typically means that the ZooKeeper session was lost. The write's outcome is
       // unknown, and a retry may succeed.
       default -> ErrorCode.REQUEST_TIMED_OUT;
