@@ -107,6 +107,21 @@ groups:
         annotations:
           summary: "Writes to {{ $labels.logDirectory }} on {{ $labels.instance }} are blocked."
           description: "Check the disk. Stop the broker to move leadership to other replicas."
+      - alert: KafkaHeapFilling
+        expr: sum without (kind) (castellan_state_bytes) / castellan_state_limit_bytes > 0.7
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Client state fills over 70% of its share of the heap on {{ $labels.instance }}."
+          description: "Find the largest kind in castellan_state_bytes. Delete unused state, or raise -Xmx."
+      - alert: KafkaStateRefused
+        expr: increase(castellan_state_refusals_total[5m]) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} has no room for more {{ $labels.kind }}."
+          description: "Delete unused state, or raise -Xmx."
       - alert: KafkaDiskFilling
         expr: castellan_log_directory_usable_bytes / castellan_log_directory_total_bytes < 0.1
         for: 10m

@@ -9,6 +9,7 @@ import io.castellan.server.kafka.metrics.BrokerState;
 import io.castellan.server.kafka.metrics.ClientTelemetryExporter;
 import io.castellan.server.kafka.metrics.ControllerMetrics;
 import io.castellan.server.kafka.metrics.LinuxDiskIoMetrics;
+import io.castellan.server.kafka.metrics.StateBudgetMetrics;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.metrics.MBeanNamePrefix;
@@ -146,6 +147,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
             "1 starting, 2 recovering logs, 3 running, 6 in controlled shutdown, 7 shutting down"),
         () -> state.code());
     LinuxDiskIoMetrics.declare(registry, server);
+    StateBudgetMetrics.declare(registry, runtime.state().budget());
   }
 
   private void declareIdentity(MetadataCache metadataCache, long startedMs) {

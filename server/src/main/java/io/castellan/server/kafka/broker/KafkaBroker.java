@@ -7,6 +7,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.SocketLimits;
 import io.castellan.server.config.StartupTopicSpec;
 import io.castellan.server.config.TransactionSettings;
+import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerSharedState;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
@@ -179,6 +180,7 @@ public final class KafkaBroker implements AutoCloseable {
     settings.subscribe(effective -> eventLoops.limitEventLoops(SocketLimits.eventLoops(effective)));
 
     // Recover the logs and set up replication.
+    PartitionHeapCheck.run(directories, StateBudget.PROCESS, Runtime.getRuntime().maxMemory());
     monitoring.setState(BrokerState.RECOVERY);
     ReplicaFetcherAndThrottleFactory replication =
         new ReplicaFetcherAndThrottleFactory(config, lifecycle, network.interBroker());
