@@ -259,8 +259,12 @@ class FullHeapTest {
     int znodes = zk.getAllChildrenNumber("/brokers/topics") + 1;
     try (AutoCloseable unused = quota("/brokers/topics", znodes + 2)) {
       for (String topic : List.of("deleted", "completed")) {
-        Future<Void> unusedResult = create(topic);
-        await(() -> zk.exists("/brokers/topics/" + topic, false) != null);
+        // CreateTopics would wait for the leaders.
+        zk.create(
+            "/brokers/topics/" + topic,
+            "{\"version\":1,\"partitions\":{\"0\":[0]}}".getBytes(StandardCharsets.UTF_8),
+            ZooDefs.Ids.OPEN_ACL_UNSAFE,
+            CreateMode.PERSISTENT);
       }
       assertRefused(create("third"));
       assertEquals(null, zk.exists("/config/topics/third", false));

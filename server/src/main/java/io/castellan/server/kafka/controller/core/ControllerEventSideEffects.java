@@ -117,7 +117,7 @@ public final class ControllerEventSideEffects {
    */
   ControllerEventSideEffects build(ControllerContext context) {
     for (ControllerTopicState topic : changedTopics.values()) {
-      if (topic.hasHadLeader() && !topic.deleting) {
+      if ((topic.hasHadLeader() || topic.statesRefused) && !topic.deleting) {
         delta.putTopic(topic.image(context));
       }
     }

@@ -349,7 +349,8 @@ public final class ControllerStateMachine {
     return onTopic(
         topicPartition.topic(),
         (topic, output) -> {
-          if (partition != null && partition.state == null && !topic.deleting) {
+          if (partition != null && partition.state == null) {
+            topic.statesRefused = true;
             output.markTopicChanged(topic);
           }
         });

@@ -45,6 +45,11 @@ final class ControllerTopicState {
   /** Whether the topic is hidden from clients and its replicas are being deleted. */
   boolean deleting;
 
+  /**
+   * Whether ZooKeeper had no room for a first state. The topic is then published without leaders.
+   */
+  boolean statesRefused;
+
   ControllerTopicState(String name, TopicZnode znode, int version) {
     this.name = name;
     this.id = znode.topicId();
