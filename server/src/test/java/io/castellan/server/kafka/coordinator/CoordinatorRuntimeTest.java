@@ -49,11 +49,7 @@ class CoordinatorRuntimeTest {
   private final CoordinatorRuntime<FakeShard> runtime =
       new CoordinatorRuntime<>(
           lanes,
-          new CoordinatorShardLoader<>(
-              "topic",
-              this::createShard,
-              log,
-              partition -> loads::add),
+          new CoordinatorShardLoader<>("topic", this::createShard, log, partition -> loads::add),
           Compression.NONE);
   private final List<String> results = new ArrayList<>();
 
@@ -467,7 +463,7 @@ class CoordinatorRuntimeTest {
     assertNull(loads.poll(), "an older epoch is ignored");
     assertEquals(2, shards.size());
     assertEquals(List.of("loaded"), shards.get(0).events);
-    assertEquals(List.of(), shards.get(1).events, "the superseded load was discarded");
+    assertEquals(List.of("unloaded"), shards.get(1).events, "the superseded load was discarded");
   }
 
   @Test
