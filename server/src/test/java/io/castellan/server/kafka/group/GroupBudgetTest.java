@@ -57,8 +57,8 @@ class GroupBudgetTest {
     assertEquals(ErrorCode.NONE, commit("old", 20, "more"));
     assertEquals(ErrorCode.NONE, join("old", false).error());
 
-    assertEquals(ErrorCode.NONE, delete(name + 0));
-    assertEquals(ErrorCode.NONE, delete(name + 1));
+    // The old group has grown meanwhile, so one deletion is not enough.
+    IntStream.range(0, 10).forEach(i -> assertEquals(ErrorCode.NONE, delete(name + i)));
     assertEquals(ErrorCode.NONE, commit(name + count, 1, metadata));
   }
 

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClassicGroup implements Group {
   /** The heap that a group without members and offsets holds, with its entry in the shard. */
-  public static final int EMPTY_BYTES = 850;
+  public static final int EMPTY_BYTES = 1000;
 
   /** See {@link HeapSize#ofListedName}, which takes too long for every offset commit. */
   private static final int NAME_CHAR_BYTES = 4;

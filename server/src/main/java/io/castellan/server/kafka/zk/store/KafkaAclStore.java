@@ -61,7 +61,7 @@ public final class KafkaAclStore {
       Set.of(new KafkaAclEntry("User:*", "*", KafkaAclOperation.ALL, false));
 
   private static final int RESOURCE_BYTES = 320;
-  private static final int ENTRY_BYTES = 100;
+  private static final int ENTRY_BYTES = 200;
 
   private final RetryingZkClient znodes;
   private final KafkaClusterZnodeReader reader;
