@@ -235,7 +235,8 @@ record BrokerStorageLayer(
 
   private static LogCleaner.Config cleanerSettings(CleanerSettings settings) {
     int threads = Math.max(1, settings.threads());
-    // The sizes are dynamic, and a cluster-wide value may have been chosen for larger brokers. The map is on the heap, beside state that may fill half of it; a full map only costs passes.
+    // The sizes are dynamic, and a cluster-wide value may have been chosen for larger brokers. The
+    // map is on the heap, beside state that may fill half of it; a full map only costs passes.
     long heap = Runtime.getRuntime().maxMemory();
     long mapBytes = Math.min(settings.dedupeBufferBytes(), heap / 8);
     int ioBytes = (int) Math.min(settings.ioBufferBytes(), heap / 16);

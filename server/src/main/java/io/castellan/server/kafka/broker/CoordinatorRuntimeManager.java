@@ -1,16 +1,10 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.heap.StateBudget.Scope;
-import io.castellan.server.heap.LoadGuard;
-import org.slf4j.LoggerFactory;
-import org.slf4j.Logger;
-import java.nio.file.DirectoryIteratorException;
-import java.nio.file.DirectoryStream;
-import java.nio.file.Files;
-import java.io.IOException;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.BrokerThreadCounts;
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
@@ -22,6 +16,10 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -29,6 +27,8 @@ import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs the shards of the group, transaction and share coordinators. Each coordinator keeps its
@@ -43,7 +43,9 @@ final class CoordinatorRuntimeManager {
 
   private final MetadataCache metadataCache;
   private final HostedPartitionRegistry partitions;
-  private final LaneGroup lanes; private final Scope state; private final LoadGuard loadGuard;
+  private final LaneGroup lanes;
+  private final Scope state;
+  private final LoadGuard loadGuard;
 
   /** The lane that schedules the trimming of the coordinators' logs. */
   private final Lane maintenanceLane;
@@ -55,13 +57,17 @@ final class CoordinatorRuntimeManager {
       BrokerResourceManager runtime, MetadataCache metadataCache, BrokerStorageLayer storage) {
     BrokerThreadCounts sizing = storage.sizing();
     this.metadataCache = metadataCache;
-    this.partitions = storage.partitions(); this.state = runtime.state(); this.loadGuard = new LoadGuard(state.budget(), this::storedBytes);
+    this.partitions = storage.partitions();
+    this.state = runtime.state();
+    this.loadGuard = new LoadGuard(state.budget(), this::storedBytes);
     this.lanes = runtime.startLanes("shard", sizing.coordinatorLanes());
     this.maintenanceLane = runtime.startLane("shard-maintenance");
     List<LogDirectory> online = storage.directories().online();
     for (LogDirectory directory : online) {
       String suffix = online.size() == 1 ? "" : "-" + loaders.size();
-      loaders.put(directory.path(), runtime.startBlockingPool("shard-loader" + suffix, sizing.coordinatorLoaders()));
+      loaders.put(
+          directory.path(),
+          runtime.startBlockingPool("shard-loader" + suffix, sizing.coordinatorLoaders()));
       OLD_CACHES.forEach(name -> deleteOldCache(directory.path(), name));
     }
   }
@@ -71,29 +77,45 @@ final class CoordinatorRuntimeManager {
     if (!Files.exists(directory.resolve(name))) {
       return;
     }
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, name + "{,.whole,.wal.[0-9]}")) {
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(directory, name + "{,.whole,.wal.[0-9]}")) {
       for (Path file : files) {
         Files.delete(file);
       }
-      LOG.info("Deleted a cache of an earlier release; coordinators load from their topics file={}", directory.resolve(name));
+      LOG.info(
+          "Deleted a cache of an earlier release; coordinators load from their topics file={}",
+          directory.resolve(name));
     } catch (IOException | DirectoryIteratorException e) {
-      LOG.warn("Failed to delete an unused cache; delete it before a rollback file={} reason={}", directory.resolve(name), e.toString());
+      LOG.warn(
+          "Failed to delete an unused cache; delete it before a rollback file={} reason={}",
+          directory.resolve(name),
+          e.toString());
     }
   }
 
-  Scope state() { return state; }
+  Scope state() {
+    return state;
+  }
 
-LoadGuard loadGuard() { return loadGuard; }
+  LoadGuard loadGuard() {
+    return loadGuard;
+  }
 
-private long storedBytes() {
- long bytes = 0;
- for (String topic : List.of(TopicNames.CONSUMER_OFFSETS, TopicNames.TRANSACTION_STATE, TopicNames.SHARE_GROUP_STATE)) {
-  for (ThreadSafePartitionFacade partition : partitions.ofTopic(topic)) { bytes += partition.view().sizeInBytes(); }
- }
- return bytes;
-}
+  private long storedBytes() {
+    long bytes = 0;
+    for (String topic :
+        List.of(
+            TopicNames.CONSUMER_OFFSETS,
+            TopicNames.TRANSACTION_STATE,
+            TopicNames.SHARE_GROUP_STATE)) {
+      for (ThreadSafePartitionFacade partition : partitions.ofTopic(topic)) {
+        bytes += partition.view().sizeInBytes();
+      }
+    }
+    return bytes;
+  }
 
-MetadataCache metadataCache() {
+  MetadataCache metadataCache() {
     return metadataCache;
   }
 
@@ -115,15 +137,14 @@ MetadataCache metadataCache() {
 
   /** Creates the runtime of one coordinator. */
   <S extends CoordinatorShard> CoordinatorRuntime<S> createRuntime(
-      String topic,
-      Supplier<S> shardFactory,
-      CoordinatorLog log,
-      Compression compression) {
+      String topic, Supplier<S> shardFactory, CoordinatorLog log, Compression compression) {
     // Loading a partition that is no longer hosted fails without touching a disk.
     IntFunction<Executor> loaderOf =
         partition -> {
           ThreadSafePartitionFacade hosted = partitions.find(topic, partition);
-          return hosted == null ? maintenanceLane : loaders.getOrDefault(hosted.logDirectory(), maintenanceLane);
+          return hosted == null
+              ? maintenanceLane
+              : loaders.getOrDefault(hosted.logDirectory(), maintenanceLane);
         };
     return new CoordinatorRuntime<>(
         lanes, new CoordinatorShardLoader<>(topic, shardFactory, log, loaderOf), compression);

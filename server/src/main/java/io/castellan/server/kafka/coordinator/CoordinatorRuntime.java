@@ -178,7 +178,9 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
                 () -> {
                   if (isCurrent(context, generation)) {
                     activate(context, loadResult, outcome);
-                  } else { loadResult.shard().onUnloaded(now(context), new CoordinatorResult()); }
+                  } else {
+                    loadResult.shard().onUnloaded(now(context), new CoordinatorResult());
+                  }
                 });
     if (loadResult.error() == ErrorCode.NONE && loadResult.shard().waitsForReplicas()) {
       shardLog.awaitReplication(context.partition, onLoaded);
@@ -201,7 +203,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
     CoordinatorLoader logLoader = loadResult.loader();
     CoordinatorResult out = new CoordinatorResult();
     if (outcome != ErrorCode.NONE || !tryInitialize(context, loadResult, out)) {
-      shard.onUnloaded(now(context), new CoordinatorResult()); scheduleReload(context, outcome);
+      shard.onUnloaded(now(context), new CoordinatorResult());
+      scheduleReload(context, outcome);
       return;
     }
     context.loading = false;
@@ -430,7 +433,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
             marker.producerId, marker.offset, marker.committed, sink);
     if (count > 0) {
       shard.onTransactionCommitted(now(context));
-    } shard.onTransactionEnded();
+    }
+    shard.onTransactionEnded();
   }
 
   private void run(PartitionContext context, Task<S> task, Consumer<ErrorCode> onError) {

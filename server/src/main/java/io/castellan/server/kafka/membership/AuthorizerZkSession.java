@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.membership;
 
-import io.castellan.server.heap.StateBudget.Scope;
-import io.castellan.server.heap.StateBudget;
 import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.zk.data.AclChangeNotificationZnode;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
@@ -34,7 +34,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
   private final Lane lane;
   private final ZkClient zk;
   private final RetryingZkClient znodes;
-  private final Scope state = StateBudget.PROCESS.scope(); private final KafkaAclStore store;
+  private final Scope state = StateBudget.PROCESS.scope();
+  private final KafkaAclStore store;
   private final CompletableFuture<Void> ready = new CompletableFuture<>();
   private boolean closed;
 
@@ -121,7 +122,8 @@ public final class AuthorizerZkSession implements AutoCloseable {
           closed = true;
           znodes.close();
         });
-    zk.close(); state.close();
+    zk.close();
+    state.close();
   }
 
   private final class SessionEventHandler implements ZkSessionEventListener {

@@ -18,8 +18,7 @@ class UnknownControlRecordTest {
     batch(log, 2).control().append(0, new byte[] {0, 0, 0, 1}, new byte[6]).finish();
     List<Long> replayed = new ArrayList<>();
 
-    new CoordinatorLoader((offset, key, value, timestampMs) -> replayed.add(offset))
-        .onBatches(log, 3);
+    new CoordinatorLoader((offset, key, value, timestampMs) -> replayed.add(offset)).onBatches(log);
 
     assertEquals(List.of(0L), replayed);
   }
