@@ -21,7 +21,6 @@
   <modules>
     <module>zk-protocol</module>
     <module>kafka-protocol</module>
-    <module>desugar</module>
     <module>server</module>
     <module>testkit</module>
     <module>compat-tests</module>

@@ -266,36 +266,6 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Replaces lambdas with plain classes, which shortens startup. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <dependencies>
-          <dependency>
-            <groupId>io.castellan</groupId>
-            <artifactId>castellan-desugar</artifactId>
-            <version>${project.version}</version>
-          </dependency>
-        </dependencies>
-        <executions>
-          <execution>
-            <id>desugar</id>
-            <phase>process-classes</phase>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <configuration>
-              <mainClass>io.castellan.desugar.ClassDirectoryDesugarer</mainClass>
-              <includePluginDependencies>true</includePluginDependencies>
-              <includeProjectDependencies>false</includeProjectDependencies>
-              <arguments>
-                <argument>${project.build.outputDirectory}</argument>
-                <argument>${project.build.directory}/javac-classes</argument>
-              </arguments>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <!-- The scripts run this jar, with its run-time dependencies in lib/ beside it. -->
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>

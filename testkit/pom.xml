@@ -31,19 +31,6 @@
       <artifactId>testcontainers</artifactId>
       <scope>provided</scope>
     </dependency>
-    <!-- For TestKitJarOptimizer, which runs only in the build. -->
-    <dependency>
-      <groupId>io.castellan</groupId>
-      <artifactId>castellan-desugar</artifactId>
-      <version>${project.version}</version>
-      <scope>provided</scope>
-    </dependency>
-    <dependency>
-      <groupId>org.apache.commons</groupId>
-      <artifactId>commons-compress</artifactId>
-      <version>1.28.0</version>
-      <scope>provided</scope>
-    </dependency>
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
@@ -129,28 +116,6 @@
                   <Automatic-Module-Name>io.castellan.testkit</Automatic-Module-Name>
                 </manifestEntries>
               </archive>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
-      <!-- Rewrites the assembled jar for a faster first start. -->
-      <plugin>
-        <groupId>org.codehaus.mojo</groupId>
-        <artifactId>exec-maven-plugin</artifactId>
-        <executions>
-          <execution>
-            <id>optimize-jar</id>
-            <phase>package</phase>
-            <goals>
-              <goal>java</goal>
-            </goals>
-            <configuration>
-              <mainClass>io.castellan.testkit.build.TestKitJarOptimizer</mainClass>
-              <classpathScope>compile</classpathScope>
-              <arguments>
-                <argument>${project.build.directory}/${project.build.finalName}.jar</argument>
-                <argument>${project.basedir}/src/assembly/startup-classes.txt</argument>
-              </arguments>
             </configuration>
           </execution>
         </executions>

@@ -14,7 +14,6 @@
       <outputDirectory/>
       <excludes>
         <exclude>**/ClassLoaderIsolatedServer*.class</exclude>
-        <exclude>io/castellan/testkit/build/**</exclude>
       </excludes>
     </fileSet>
     <fileSet>

@@ -51,7 +51,6 @@ public final class EmbeddedCastellan implements AutoCloseable {
    */
   private static final int BIND_ATTEMPTS = 3;
 
-  private final ClassPreloader preloader = new ClassPreloader();
   private final TemporaryDirectory directory;
   private final FreePorts ports = new FreePorts();
   private final List<EmbeddedNode> nodes = new ArrayList<>();
@@ -60,9 +59,6 @@ public final class EmbeddedCastellan implements AutoCloseable {
 
   private EmbeddedCastellan(boolean hasBrokers) {
     this.hasBrokers = hasBrokers;
-    if (hasBrokers) {
-      preloader.start();
-    }
     directory = new TemporaryDirectory();
   }
 
@@ -203,7 +199,6 @@ public final class EmbeddedCastellan implements AutoCloseable {
       // Kill the nodes. Their data is about to be deleted, so a clean shutdown would only cost
       // time.
       nodes.forEach(node -> node.end(false));
-      preloader.await();
       ports.releaseAll();
       directory.delete();
     }

@@ -1,20 +1,15 @@
 package io.castellan.testkit;
 
 import io.castellan.testkit.internal.ServerHandle;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
-import java.lang.ref.SoftReference;
-import java.lang.reflect.InvocationTargetException;
 import java.net.JarURLConnection;
 import java.net.URL;
-import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.Enumeration;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import org.jspecify.annotations.Nullable;
@@ -49,12 +44,6 @@ final class ServerClassLoader extends ClassLoader {
 
   private final boolean sharesSlf4j;
 
-  /**
-   * The preloaded class files for startup. They are held by a soft reference, because they take 10
-   * MB of the application's heap and can also be read from the jar one by one.
-   */
-  private final SoftReference<StartupClassPack> startupClasses;
-
   private ServerClassLoader() {
     // This loader does not delegate to its parent first. It still needs a parent, because Log4j
     // finds the application's logger context by walking up from the caller's class loader.
@@ -63,7 +52,6 @@ final class ServerClassLoader extends ClassLoader {
     directory = packed == null ? "" : PACKED_DIRECTORY;
     jar = packed == null ? null : jarOf(packed);
     sharesSlf4j = getParent().getResource(fileOf("org.slf4j.LoggerFactory")) != null;
-    startupClasses = new SoftReference<>(jar == null ? null : readStartupClasses(jar));
     String version = ServerClassLoader.class.getPackage().getImplementationVersion();
     definePackage("io.castellan.server.metrics", null, null, null, null, version, null, null);
   }
@@ -84,20 +72,6 @@ final class ServerClassLoader extends ClassLoader {
       throw e.getCause() instanceof RuntimeException cause
           ? cause
           : new IllegalStateException("Cannot load the embedded server", e.getCause());
-    } catch (ReflectiveOperationException e) {
-      throw new LinkageError("The castellan-testkit jar does not contain the server", e);
-    }
-  }
-
-  /** Loads and verifies the classes that the broker needs for its first requests. */
-  static void preloadRequestClasses() {
-    try {
-      INSTANCE.loadClass(ENTRY_POINT).getMethod("warmUpSchemaReflection").invoke(null);
-      for (String name : INSTANCE.startupClasses().requestClassNames()) {
-        // Reflection links the class, which is when the JVM verifies it. It is not initialized,
-        // because two threads that initialize interdependent classes can deadlock.
-        var unused = INSTANCE.loadClass(name).getFields();
-      }
     } catch (ReflectiveOperationException e) {
       throw new LinkageError("The castellan-testkit jar does not contain the server", e);
     }
@@ -126,10 +100,6 @@ final class ServerClassLoader extends ClassLoader {
 
   @Override
   protected Class<?> findClass(String name) throws ClassNotFoundException {
-    ByteBuffer packed = startupClasses().classFile(name);
-    if (packed != null) {
-      return defineClass(name, packed, getClass().getProtectionDomain());
-    }
     try {
       byte[] bytes = read(fileOf(name));
       if (bytes == null) {
@@ -160,24 +130,8 @@ final class ServerClassLoader extends ClassLoader {
   }
 
   private static byte[] read(JarFile jar, JarEntry entry) throws IOException {
-    // readAllBytes would allocate 8 KiB or more for a small entry, and copy a large one.
-    byte[] bytes = new byte[Math.toIntExact(entry.getSize())];
-    try (DataInputStream in = new DataInputStream(jar.getInputStream(entry))) {
-      in.readFully(bytes);
-    }
-    return bytes;
-  }
-
-  private StartupClassPack startupClasses() {
-    return Objects.requireNonNullElse(startupClasses.get(), StartupClassPack.EMPTY);
-  }
-
-  private static StartupClassPack readStartupClasses(JarFile jar) {
-    JarEntry entry = jar.getJarEntry(StartupClassPack.ENTRY_NAME);
-    try {
-      return entry == null ? StartupClassPack.EMPTY : new StartupClassPack(read(jar, entry));
-    } catch (IOException e) {
-      throw new UncheckedIOException("Cannot read " + jar.getName(), e);
+    try (InputStream in = jar.getInputStream(entry)) {
+      return in.readAllBytes();
     }
   }
 

@@ -54,12 +54,11 @@ import org.junit.jupiter.params.provider.MethodSource;
 class ArchitectureTest {
   private static final String ROOT = "io.castellan.";
 
-  /** ArchUnit ignores the body of a desugared lambda, so it gets the compiler's own output. */
   private static final JavaClasses PRODUCTION =
       new ClassFileImporter()
           .importLocations(
               Stream.of(
-                      Set.of(Location.of(Path.of("target", "javac-classes"))),
+                      Set.of(Location.of(Path.of("target", "classes"))),
                       Locations.ofPackage(ROOT + "zk.protocol"),
                       Locations.ofPackage(ROOT + "kafka.protocol"))
                   .flatMap(Set::stream)

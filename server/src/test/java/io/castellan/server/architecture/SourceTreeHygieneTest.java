@@ -32,7 +32,6 @@ class SourceTreeHygieneTest {
           "bin",
           "compat-tests",
           "config",
-          "desugar",
           "docs",
           "kafka-protocol",
           "pom.xml",

@@ -1,10 +1,6 @@
 package io.castellan.testkit.internal;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.ApiVersions;
-import io.castellan.kafka.protocol.message.Fetch;
-import io.castellan.kafka.protocol.schema.MessageSchema;
 import io.castellan.server.EmbeddedServer;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
@@ -50,15 +46,6 @@ public final class ClassLoaderIsolatedServer implements ServerHandle {
     } catch (ConfigException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
-  }
-
-  /**
-   * Derives two schemas, which loads the JDK's annotation parsers and generates the proxies of the
-   * protocol's annotations. The first request would otherwise wait for that.
-   */
-  public static void warmUpSchemaReflection() {
-    MessageSchema.of(ApiVersions.Response.class, ApiKey.API_VERSIONS.maxVersion());
-    MessageSchema.of(Fetch.Request.class, ApiKey.FETCH.maxVersion());
   }
 
   @Override
