@@ -2,7 +2,6 @@ package io.castellan.server;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.logging.LogMessageEscaper;
-import io.castellan.server.logging.PreconfiguredLogbackProvider;
 import io.castellan.server.metrics.CastellanVersion;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -119,10 +118,7 @@ public final class Castellan {
    */
   static @Nullable Node start(ServerCommandLineOptions commandLine) throws Exception {
     long startNanos = System.nanoTime();
-    runInBackground("preload-jars", StartupPreloader::openClassPathJars);
-    runInBackground("preload-jdk", StartupPreloader::initializeJdk);
     Map<String, String> properties = systemProperties();
-    PreconfiguredLogbackProvider.selectUnlessCustomized(properties.keySet());
     EnvVarConfigLoader fromEnv =
         commandLine.fromEnv()
             ? EnvVarConfigLoader.load(commandLine, System.getenv(), properties)
@@ -142,9 +138,6 @@ public final class Castellan {
     }
     if (fromEnv != null) {
       fromEnv.prepareStart(log);
-    }
-    if (config.broker() != null) {
-      runInBackground("preload-codecs", StartupPreloader::initializeCodecs);
     }
     CompletableFuture<Optional<Node>> started = new CompletableFuture<>();
     AtomicBoolean interrupted = new AtomicBoolean();
@@ -192,17 +185,6 @@ public final class Castellan {
     log.info(
         "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);
     return node;
-  }
-
-  /** Runs an optional task on its own thread, unless there is no second core to run it. */
-  private static void runInBackground(String threadName, Runnable task) {
-    if (Runtime.getRuntime().availableProcessors() > 1) {
-      Thread thread = new Thread(task, threadName);
-      thread.setDaemon(true);
-      // Startup repeats the failed step when it needs the result, and then reports the failure.
-      thread.setUncaughtExceptionHandler((failed, error) -> {});
-      thread.start();
-    }
   }
 
   /**

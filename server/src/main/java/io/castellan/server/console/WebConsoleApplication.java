@@ -47,11 +47,6 @@ final class WebConsoleApplication implements AutoCloseable {
     resources.add(history);
   }
 
-  /** Passes each sample of the cluster to the warm-up. */
-  void enableWarmUp(WebConsoleWarmUp warmUp) {
-    history.setObserver(warmUp::onSample);
-  }
-
   /**
    * Returns the HTTP request dispatcher of the console listener on the given port, creating it on
    * first use.

@@ -55,7 +55,6 @@ public final class WebConsoleHttpServer implements AutoCloseable {
   private final LocalServerStatusProvider servers;
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
   private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
-  private final AtomicBoolean isFirstRequest = new AtomicBoolean(true);
   private final NettyTransport transport;
   private final WebConsoleApplication application;
   private final BoundedWorkerPool workers;
@@ -107,9 +106,6 @@ public final class WebConsoleHttpServer implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       server.close();
       throw e;
-    }
-    if (config.isUiEnabled() && tls == null) {
-      server.application.enableWarmUp(new WebConsoleWarmUp(server.address()));
     }
     server.warnIfExposed();
     return server;
@@ -189,10 +185,6 @@ public final class WebConsoleHttpServer implements AutoCloseable {
     byte[] bytes = body.bytes();
     if (bytes != null) {
       application.dispatcher(address().getPort()).handle(request, bytes);
-      if (isFirstRequest.getAndSet(false)) {
-        // A browser requests the JSON data of its charts as soon as it has loaded the first page.
-        WebConsoleJsonMapper.warmUp();
-      }
     }
   }
 

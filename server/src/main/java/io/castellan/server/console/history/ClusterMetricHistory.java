@@ -38,7 +38,6 @@ public final class ClusterMetricHistory implements AutoCloseable {
   private final ConsoleMetricHistoryConfig config;
   private final List<MetricSampleListener> listeners = new CopyOnWriteArrayList<>();
   private final BoundedWorkerPool worker = new BoundedWorkerPool("console-history", 1, 1);
-  private volatile Consumer<ClusterMetricSample> observer = sample -> {};
   private volatile @Nullable KafkaClusterClient kafka;
   private volatile @Nullable ClusterMetricSampler sampler;
   private volatile @Nullable ClusterMetricSample latestSample;
@@ -103,14 +102,6 @@ public final class ClusterMetricHistory implements AutoCloseable {
    */
   public void addListener(MetricSampleListener listener) {
     listeners.add(listener);
-  }
-
-  /**
-   * Sets a callback that gets each sample on the sampling thread. Unlike a listener, it does not
-   * cause any sampling.
-   */
-  public void setObserver(Consumer<ClusterMetricSample> observer) {
-    this.observer = observer;
   }
 
   /**
@@ -238,7 +229,6 @@ public final class ClusterMetricHistory implements AutoCloseable {
       failure = null;
       notifyListeners(
           listener -> listener.onSample(result.sample(), Objects.requireNonNull(kafka)));
-      observer.accept(result.sample());
     } catch (IOException | RuntimeException e) {
       onFailure(nowMs, e);
     }

@@ -35,11 +35,6 @@ public final class WebConsoleJsonMapper {
 
   private WebConsoleJsonMapper() {}
 
-  /** Loads the several hundred classes that the first JSON response needs. */
-  public static void warmUp() {
-    var unused = write(new WebConsoleRequestDispatcher.ErrorResult(""));
-  }
-
   /** Returns a value as JSON text. */
   public static String write(Object value) {
     try {
