@@ -322,7 +322,6 @@ ensure_built() {
 
 newest_known_java=25
 rejected_flags=""
-jit_command_flag=-XX:CompileCommandFile=$CASTELLAN_HOME/bin/castellan-jit-commands # not in server_flags, because it may contain spaces
 
 # optional FLAG...: those of these flags that this Java accepts. The server runs without any of them.
 optional() {
@@ -379,8 +378,6 @@ server_flags() {
   if [ "$java_major" -ge 24 ]; then # Netty loads its native transport and reaches off-heap memory; newer JVMs warn of both
     optional --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
   fi
-  # A JVM with one optimizing compiler thread would postpone most of the request path for tens of thousands of requests.
-  optional -XX:Tier4LoadFeedback=1000
 }
 
 # parse_mib SIZE: sets mib to a size in the JVM's notation, such as 2g, or to nothing if it is not one.
@@ -399,7 +396,16 @@ parse_mib() {
 default_heap() {
   local options=" ${JAVA_TOOL_OPTIONS:-} ${JDK_JAVA_OPTIONS:-} $2 ${_JAVA_OPTIONS:-}" size=${1%?} unit=${1: -1} factor=6 word mib=""
   options=${options//[[:space:]]/ }
-  printf '%s ' -Xms24m
+  for word in $options; do
+    case $word in
+      -Xmx*) parse_mib "${word#-Xmx}" ;;
+      -XX:MaxHeapSize=*) parse_mib "${word#*=}" ;;
+    esac
+  done
+  # Serial makes a third of the initial heap the young generation, and enlarges it only as live data grows. A broker has little live
+  # data, so with a smaller start a modest load would collect many times a second. Pages that are never used take no memory.
+  if ((${mib:-256} >= 256 && available_memory_mib >= 640)); then printf '%s ' -Xms96m; else printf '%s ' -Xms24m; fi
+  mib=""
   case $options in *" -Xmx"* | *" -XX:MaxHeapSize="* | *" -XX:MaxRAMPercentage="*) return ;; esac
   for word in $options; do
     case $word in

@@ -85,7 +85,7 @@ if [ -n "${JMX_PORT:-}" ]; then
 fi
 options="$options ${KAFKA_GC_LOG_OPTS:-}"
 ensure_built "$options"
-java_command=("$JAVA" $(server_flags) "$jit_command_flag" $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${log_options[@]+"${log_options[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} $options)
+java_command=("$JAVA" $(server_flags) $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${log_options[@]+"${log_options[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} $options)
 if [ -n "$gc_log" ] && [ -z "${KAFKA_GC_LOG_OPTS:-}" ]; then
   gc_log=$LOG_DIR/$name-gc.log
   case $gc_log in *[:,=]*) gc_log=\"$gc_log\" ;; esac # these separate the parts of -Xlog

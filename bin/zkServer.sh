@@ -94,7 +94,7 @@ prepare() {
   ensure_built "${jmx_options[*]:-} $options"
   options="$(default_heap 1000m "$options")$options"
   [ -z "${ZOO_DATADIR_AUTOCREATE_DISABLE:-}" ] || options="-Dzookeeper.datadir.autocreate=false $options"
-  java_options=($(server_flags) "$jit_command_flag" $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${jmx_options[@]+"${jmx_options[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} $options)
+  java_options=($(server_flags) $(gc_flags "$options") ${archive_flags[@]+"${archive_flags[@]}"} ${jmx_options[@]+"${jmx_options[@]}"} ${sample_flags[@]+"${sample_flags[@]}"} $options)
   server=(-cp "$castellan_jar" io.castellan.server.main.QuorumPeerMain org.apache.zookeeper.server.quorum.QuorumPeerMain "$ZOOCFG")
 }
 

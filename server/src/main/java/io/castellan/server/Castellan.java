@@ -63,7 +63,7 @@ public final class Castellan {
           ServerCommandLineOptions.parse(args.subList(1, args.size()));
       if (args.get(0).equals("run")) {
         if (start(commandLine) != null) {
-          awaitShutdown();
+          new CountDownLatch(1).await(); // until a signal ends the process
         }
       } else {
         for (String line :
@@ -185,27 +185,6 @@ public final class Castellan {
     log.info(
         "Castellan is ready, startup took {} ms", (System.nanoTime() - startNanos) / 1_000_000);
     return node;
-  }
-
-  /**
-   * Blocks until a signal terminates the process, and meanwhile enlarges the JVM's young generation
-   * when needed.
-   */
-  private static void awaitShutdown() throws InterruptedException {
-    Logger log = LoggerFactory.getLogger(Castellan.class);
-    CountDownLatch never = new CountDownLatch(1);
-    try {
-      YoungGenerationSizer youngGenSizer = YoungGenerationSizer.ofSerialCollector();
-      while (youngGenSizer != null && youngGenSizer.adjust()) {
-        boolean unused = never.await(YoungGenerationSizer.INTERVAL_SECONDS, TimeUnit.SECONDS);
-      }
-    } catch (RuntimeException unsupportedJvm) {
-      log.warn(
-          "Cannot resize the young generation on this JVM; set its size with -Xmn if needed"
-              + " reason={}",
-          unsupportedJvm.toString());
-    }
-    never.await();
   }
 
   /**

@@ -12,8 +12,6 @@ public final class ClassArchiveServerLauncher {
 
   /** Starts a node with the options of {@code castellan run}, and returns when it is ready. */
   public static Node start(List<String> options) throws Exception {
-    Node node = Objects.requireNonNull(Castellan.start(ServerCommandLineOptions.parse(options)));
-    var unused = YoungGenerationSizer.ofSerialCollector();
-    return node;
+    return Objects.requireNonNull(Castellan.start(ServerCommandLineOptions.parse(options)));
   }
 }

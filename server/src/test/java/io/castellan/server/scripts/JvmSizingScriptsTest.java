@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -122,6 +123,18 @@ class JvmSizingScriptsTest {
     release.environment.put("CASTELLAN_OPTS", "-Xms4G");
 
     assertEquals("ReservedCodeCacheSize=64m +UseG1GC -Xmx4096m arenas=2", sizing());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"16000, '', -Xms96m", "16000, -Xmx64m, -Xms24m", "200, '', -Xms24m"})
+  void initialHeapFitsTheMaximum(long memoryMib, String options, String expected) throws Exception {
+    machine("0-1", memoryMib);
+    release.environment.put("CASTELLAN_OPTS", options);
+
+    release.succeed("castellan", "run");
+
+    assertEquals(
+        List.of(expected), release.arguments().stream().filter(a -> a.startsWith("-Xms")).toList());
   }
 
   private void machine(String cpus, long memoryMib) throws IOException {
