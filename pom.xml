@@ -69,6 +69,8 @@
     <kerby.version>2.1.0</kerby.version>
     <curator.version>5.9.0</curator.version>
     <apache.zookeeper.version>3.9.5</apache.zookeeper.version>
+    <!-- The classes of compat-tests that run without a profile. -->
+    <compat.tests>ZkCliTest,KafkaToolsParityTest,MixedEnsembleTest,PublicApiBackwardCompatibilityTest</compat.tests>
     <!-- The leak detector tracks every buffer, but does not record a stack trace for each read and write, which is slow. -->
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</surefire.argLine>
   </properties>
@@ -598,14 +600,12 @@
   </build>
 
   <profiles>
-    <!-- The static checks of `mvn verify`. -Dquick skips them, for local iteration only. -->
+    <!-- What CI runs: the static checks, and all compatibility tests instead of a few. -->
     <profile>
-      <id>checks</id>
-      <activation>
-        <property>
-          <name>!quick</name>
-        </property>
-      </activation>
+      <id>ci</id>
+      <properties>
+        <compat.tests>*Test</compat.tests>
+      </properties>
       <build>
         <plugins>
           <plugin>
@@ -659,6 +659,7 @@
       <id>full-matrix</id>
       <properties>
         <castellan.matrix>full</castellan.matrix>
+        <compat.tests>*Test</compat.tests>
       </properties>
     </profile>
   </profiles>

@@ -135,7 +135,7 @@ run_maven() {
   mkdir -p "$castellan_target"
   if ! (
     set -o pipefail
-    cd "$CASTELLAN_HOME" && "$mvn" -B -Dquick -DskipDist -Dmaven.test.skip=true -Dstyle.color=never -pl server -am package 2>&1 </dev/null | tee "$log" | show_progress
+    cd "$CASTELLAN_HOME" && "$mvn" -B -DskipDist -Dmaven.test.skip=true -Dstyle.color=never -pl server -am package 2>&1 </dev/null | tee "$log" | show_progress
   ); then
     grep -m 15 ERROR "$log" >&2
     say "the build failed. Fix the errors in $log and run the command again"

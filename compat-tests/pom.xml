@@ -137,6 +137,9 @@
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
         <configuration>
+          <includes>
+            <include>${compat.tests}</include>
+          </includes>
           <systemPropertyVariables>
             <castellan.classpath.file>${project.build.directory}/castellan.classpath</castellan.classpath.file>
             <castellan.matrix>${castellan.matrix}</castellan.matrix>

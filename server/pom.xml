@@ -473,7 +473,7 @@
     </profile>
     <!--
       Coverage-guided fuzzing of one FuzzTarget:
-        mvn -B -Dquick -pl server -am test-compile -Dfuzz=PemFuzzTest -Dfuzz.seconds=600
+        mvn -B -pl server -am test-compile -Dfuzz=PemFuzzTest -Dfuzz.seconds=600
       The corpus and the input of a finding are kept in target/fuzz.
     -->
     <profile>

@@ -15,7 +15,7 @@ RUN [ "$PREBUILT" = true ] || command -v mvn || { \
 WORKDIR /src
 COPY . .
 RUN --mount=type=cache,target=/root/.m2/repository --mount=type=secret,id=maven-settings,target=/root/.m2/settings.xml \
-    [ "$PREBUILT" = true ] || { rm -rf server/target && mvn -B -ntp -Dquick -DskipTests -pl server -am package; }
+    [ "$PREBUILT" = true ] || { rm -rf server/target && mvn -B -ntp -DskipTests -pl server -am package; }
 RUN mkdir /archive && tar -xzf server/target/castellan-*.tar.gz -C /archive --strip-components=1 --no-same-owner
 
 FROM ${BASE_IMAGE}

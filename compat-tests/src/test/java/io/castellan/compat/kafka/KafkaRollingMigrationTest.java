@@ -18,11 +18,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Migrates an Apache Kafka cluster to Castellan broker by broker on the same data directories, and
- * back again, while producers keep writing. The default build skips this slow test and relies on
- * {@link ReplicaInApacheClusterTest} and {@link CastellanControllingApacheBrokersTest}.
+ * back again, while producers keep writing.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
 class KafkaRollingMigrationTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int BROKERS = 3;
@@ -35,10 +33,6 @@ class KafkaRollingMigrationTest {
           "min.insync.replicas=2",
           "default.replication.factor=3",
           "offsets.topic.replication.factor=3");
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   @Test
   void rollingMigrationAndRollbackNeitherLoseNorDuplicateRecords(@TempDir Path directory) {

@@ -29,12 +29,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Migrates an Apache ZooKeeper ensemble to Castellan and back, one server at a time on the same
- * data directories, while clients and an Apache Kafka broker keep writing. It is slow, so it runs
- * only when all compatibility tests are enabled; a normal build relies on {@link
- * MixedEnsembleTest}.
+ * data directories, while clients and an Apache Kafka broker keep writing.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
 class ZkRollingMigrationTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.ZOOKEEPER_3_6_3;
   private static final int CLIENTS = 6;
@@ -43,10 +40,6 @@ class ZkRollingMigrationTest {
   private static final String RECORDS = "100";
 
   private final List<String> topics = new ArrayList<>();
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   @Test
   void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
