@@ -21,6 +21,7 @@
   <modules>
     <module>zk-protocol</module>
     <module>kafka-protocol</module>
+    <module>server/modules</module>
     <module>server</module>
     <module>testkit</module>
     <module>compat-tests</module>

@@ -94,7 +94,7 @@ git_log() {
 jar_is_stale() {
   local jar=$castellan_target/castellan-server.jar file
   [ -f "$jar" ] && [ -d "$castellan_target/lib" ] || return 0
-  for file in "$CASTELLAN_HOME"/pom.xml "$CASTELLAN_HOME"/*/pom.xml "$(git_log)"; do
+  for file in "$CASTELLAN_HOME"/pom.xml "$CASTELLAN_HOME"/{*,server/modules,server/modules/*}/pom.xml "$(git_log)"; do
     [ -z "$file" ] || [ ! "$file" -nt "$jar" ] || return 0
   done
   return 1
@@ -199,7 +199,7 @@ with_build_lock() {
 
 # Whether a source file is newer than the jar, committed or not.
 sources_are_newer() {
-  [ -n "$(find "$CASTELLAN_HOME"/*/src/main -type f -newer "$castellan_target/castellan-server.jar" -print -quit 2>/dev/null)" ]
+  [ -n "$(find "$CASTELLAN_HOME"/{*,server/modules/*}/src/main -type f -newer "$castellan_target/castellan-server.jar" -print -quit 2>/dev/null)" ]
 }
 
 build_if_due() { # asks once more, now that nobody else builds

@@ -1,6 +1,6 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  The archive's lib/castellan-server.jar: the server and the protocol modules. The modules' own jars are not shipped, because their
+  The archive's lib/castellan-server.jar: the server and all its modules. The modules' own jars are not shipped, because their
   entries carry the builder's umask, and because the server's manifest expects its libraries in a subdirectory.
 -->
 <assembly xmlns="http://maven.apache.org/ASSEMBLY/2.2.0">

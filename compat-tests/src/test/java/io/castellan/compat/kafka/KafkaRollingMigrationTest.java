@@ -2,7 +2,6 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -12,7 +11,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 

@@ -8,7 +8,6 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -23,7 +22,6 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 

@@ -16,8 +16,6 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
-import com.tngtech.archunit.core.importer.Location;
-import com.tngtech.archunit.core.importer.Locations;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import io.castellan.server.Castellan;
@@ -32,7 +30,6 @@ import java.time.Clock;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
-import java.util.Set;
 import java.util.Timer;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
@@ -56,14 +53,9 @@ class ArchitectureTest {
 
   private static final JavaClasses PRODUCTION =
       new ClassFileImporter()
-          .importLocations(
-              Stream.of(
-                      Set.of(Location.of(Path.of("target", "classes"))),
-                      Locations.ofPackage(ROOT + "zk.protocol"),
-                      Locations.ofPackage(ROOT + "kafka.protocol"))
-                  .flatMap(Set::stream)
-                  .filter(new ImportOption.DoNotIncludeTests()::includes)
-                  .toList());
+          .withImportOption(new ImportOption.DoNotIncludeTests())
+          .withImportOption(location -> !location.contains("-tests.jar"))
+          .importPackages("io.castellan");
 
   /**
    * An architecture rule and an example that violates it.

@@ -18,7 +18,7 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooTls;
-import io.castellan.server.kafka.network.LoggerCapture;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.tls.TlsEchoServer.Handshake;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -8,8 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.auth.oauth.TestIdentityProvider;
 import io.castellan.server.kafka.handler.security.SaslAuthenticateHandler;
-import io.castellan.server.kafka.network.LoggerCapture;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
+import io.castellan.server.logging.LoggerCapture;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
