@@ -50,7 +50,7 @@ class PathPrefixTest {
   void everyAddressInATemplateGoesThroughThePrefix() throws Exception {
     Pattern bare = Pattern.compile(URL_ATTRIBUTE + "(?!\"(?:#|\\$\\{page\\.(?:link|asset)\\()).*");
     assertTrue(bare.matcher("<a href=\"/topics\">").find());
-    assertEquals(List.of(), matches("src/main/jte", bare), "Use ${page.link(…)}");
+    assertEquals(List.of(), matches("modules/console/src/main/jte", bare), "Use ${page.link(…)}");
   }
 
   @Test
@@ -58,7 +58,8 @@ class PathPrefixTest {
     Pattern absolute = Pattern.compile("(?:[\"'`]|url\\()/[a-z]{2}.*");
     assertTrue(absolute.matcher("fetch(`/api/v1/topics`)").find());
     assertEquals(
-        List.of(), matches("src/main/resources/io/castellan/server/console/static", absolute));
+        List.of(),
+        matches("modules/console/src/main/resources/io/castellan/server/console/static", absolute));
   }
 
   @Test

@@ -49,7 +49,17 @@ public final class TestKeyStoreGenerator {
   private static void generateKeyPair(Path file, List<String> options) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "keytool").toString());
-    command.addAll(List.of("-J-XX:TieredStopAtLevel=1", "-genkeypair", "-storetype", "PKCS12"));
+    command.addAll(
+        List.of(
+            "-J-XX:TieredStopAtLevel=1",
+            "-J-XX:+UseSerialGC",
+            "-genkeypair",
+            "-storetype",
+            "PKCS12"));
+    // Every load of the store repeats these rounds of key derivation, 10,000 each by default.
+    for (String part : List.of("keyPbe", "certPbe", "mac")) {
+      command.add("-J-Dkeystore.pkcs12." + part + "IterationCount=1");
+    }
     command.addAll(List.of("-storepass", PASSWORD, "-keystore", file.toString()));
     command.addAll(options);
     Process keytool = new ProcessBuilder(command).redirectErrorStream(true).start();
