@@ -4,6 +4,7 @@ import io.castellan.testkit.internal.ServerHandle;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.lang.reflect.InvocationTargetException;
 import java.net.JarURLConnection;
 import java.net.URL;
 import java.util.Collections;
