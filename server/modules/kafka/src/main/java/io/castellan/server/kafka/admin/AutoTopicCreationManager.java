@@ -6,8 +6,8 @@ import io.castellan.server.config.OffsetsSettings;
 import io.castellan.server.config.ShareStateSettings;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.store.TopicStore;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -30,7 +30,7 @@ public final class AutoTopicCreationManager {
   private static final int MAX_TOPICS = 1000;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final TopicStore topicStore;
   private final BrokerConfig config;
   private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
   private final Set<String> loggedFailures = ConcurrentHashMap.newKeySet();
@@ -39,9 +39,9 @@ public final class AutoTopicCreationManager {
   private final Set<String> refused = ConcurrentHashMap.newKeySet();
 
   public AutoTopicCreationManager(
-      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+      MetadataCache metadataCache, TopicStore topicStore, BrokerConfig config) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.topicStore = topicStore;
     this.config = config;
   }
 
@@ -80,18 +80,15 @@ public final class AutoTopicCreationManager {
       return e.error().code();
     }
     boolean isInternal = TopicNames.isInternal(topic);
-    if (refused.remove(topic)
-        || !(isInternal || zkStores.topicAdmin().hasRoom(topic, validated.replicas()))) {
+    if (refused.remove(topic) || !(isInternal || topicStore.hasRoom(topic, validated.replicas()))) {
       return ErrorCode.POLICY_VIOLATION;
     }
     if (inFlight.add(topic)) {
       Consumer<ErrorCode> done = error -> onCreated(topic, error);
       if (isInternal) {
-        zkStores
-            .topicAdmin()
-            .createRegardless(topic, validated.replicas(), validated.config(), done);
+        topicStore.createRegardless(topic, validated.replicas(), validated.config(), done);
       } else {
-        zkStores.topicAdmin().createTopic(topic, validated.replicas(), validated.config(), done);
+        topicStore.createTopic(topic, validated.replicas(), validated.config(), done);
       }
     }
     return ErrorCode.LEADER_NOT_AVAILABLE;

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
-import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.metadata.FeatureRange;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -23,8 +23,7 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
    * @param currentLevel the finalized level, or null if there is none
    * @param brokers the feature levels that each live broker supports
    */
-  public void validate(
-      @Nullable Integer currentLevel, List<Map<String, BrokerZnode.FeatureRange>> brokers)
+  public void validate(@Nullable Integer currentLevel, List<Map<String, FeatureRange>> brokers)
       throws InvalidAdminRequestException {
     if (feature.isEmpty()) {
       throw invalid("Feature name can not be empty.");
@@ -104,15 +103,15 @@ public record FinalizedFeatureUpdate(String feature, int level, int upgradeType)
     }
   }
 
-  private void checkSupport(List<Map<String, BrokerZnode.FeatureRange>> brokers)
+  private void checkSupport(List<Map<String, FeatureRange>> brokers)
       throws InvalidAdminRequestException {
     if (ClusterFeatures.MAX_LEVELS.getOrDefault(feature, 0) < level) {
       throw invalid(
           "Could not apply finalized feature update because the provided feature is not"
               + " supported.");
     }
-    for (Map<String, BrokerZnode.FeatureRange> broker : brokers) {
-      BrokerZnode.FeatureRange levels = broker.get(feature);
+    for (Map<String, FeatureRange> broker : brokers) {
+      FeatureRange levels = broker.get(feature);
       if (levels == null || levels.max() < level) {
         throw invalid(
             "Could not apply finalized feature update because brokers were found to have"

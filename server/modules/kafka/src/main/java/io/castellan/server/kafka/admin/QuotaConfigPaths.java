@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.admin;
 
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

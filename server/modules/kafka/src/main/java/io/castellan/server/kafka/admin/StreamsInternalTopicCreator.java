@@ -3,8 +3,8 @@ package io.castellan.server.kafka.admin;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.store.TopicStore;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -26,15 +26,15 @@ public final class StreamsInternalTopicCreator {
   private record Attempt(long retryAtMs, String failure) {}
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final TopicStore topicStore;
   private final BrokerConfig config;
   private final Clock clock;
   private final Map<String, Attempt> attempts = new ConcurrentHashMap<>();
 
   public StreamsInternalTopicCreator(
-      MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config, Clock clock) {
+      MetadataCache metadataCache, TopicStore topicStore, BrokerConfig config, Clock clock) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.topicStore = topicStore;
     this.config = config;
     this.clock = clock;
   }
@@ -70,13 +70,11 @@ public final class StreamsInternalTopicCreator {
   private void create(ValidatedNewTopic.Spec spec, int retryBackoffMs) {
     try {
       ValidatedNewTopic validated = ValidatedNewTopic.validate(spec, metadataCache.image(), config);
-      zkStores
-          .topicAdmin()
-          .createTopic(
-              spec.name(),
-              validated.replicas(),
-              validated.config(),
-              error -> onCompleted(spec.name(), error, error.toString(), retryBackoffMs));
+      topicStore.createTopic(
+          spec.name(),
+          validated.replicas(),
+          validated.config(),
+          error -> onCompleted(spec.name(), error, error.toString(), retryBackoffMs));
     } catch (InvalidAdminRequestException e) {
       String message = e.error().message();
       onCompleted(

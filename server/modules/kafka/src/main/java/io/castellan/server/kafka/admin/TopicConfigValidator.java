@@ -7,7 +7,7 @@ import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.config.ValueType;
-import io.castellan.server.kafka.zk.store.UnsupportedTopics;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

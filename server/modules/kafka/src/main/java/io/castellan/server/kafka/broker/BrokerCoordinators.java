@@ -56,8 +56,8 @@ final class BrokerCoordinators implements AutoCloseable {
   private final GroupCoordinatorService groups;
   private final GroupLagCollector lagCollector;
   private final TransactionCoordinatorService transactions;
-  private final ShareCoordinatorAndManagerFactory shares;
-  private final GroupProtocolBrokerVersionCheck groupProtocolCheck;
+  private final ShareService shares;
+  private final GroupProtocolCheck groupProtocolCheck;
 
   /** Creates the coordinators; {@code settings} returns the broker's current config. */
   BrokerCoordinators(
@@ -79,19 +79,19 @@ final class BrokerCoordinators implements AutoCloseable {
     ShareGroupConfigProvider shareConfigs =
         new ShareGroupConfigProvider(settings, metadataCache::image);
     this.shares =
-        new ShareCoordinatorAndManagerFactory(
+        new ShareService(
             config,
             host,
             shareConfigs,
             runtime.createLanes("share", 2),
-            lifecycle.zkStores(),
+            lifecycle.store().topics(),
             interBroker);
 
     BrokerClientConfig groupClientConfig =
         new BrokerClientConfig(
             "groups", CONNECT_TIMEOUT_MS, CONNECT_TIMEOUT_MS, MAX_RESPONSE_BYTES);
     this.groupProtocolCheck =
-        new GroupProtocolBrokerVersionCheck(
+        new GroupProtocolCheck(
             host.anyLane(),
             metadataCache::brokerId,
             metadataCache::image,
@@ -142,7 +142,7 @@ final class BrokerCoordinators implements AutoCloseable {
     return transactions;
   }
 
-  ShareCoordinatorAndManagerFactory shares() {
+  ShareService shares() {
     return shares;
   }
 
@@ -173,7 +173,7 @@ final class BrokerCoordinators implements AutoCloseable {
       groupProtocolCheck.disable(
           registry, "topics have no IDs, as in clusters older than Kafka 2.8");
     } else if (!InterBrokerVersion.of(protocol)
-        .isAtLeast(GroupProtocolBrokerVersionCheck.MIN_INTER_BROKER_VERSION)) {
+        .isAtLeast(GroupProtocolCheck.MIN_INTER_BROKER_VERSION)) {
       groupProtocolCheck.disable(
           registry,
           "inter.broker.protocol.version is "

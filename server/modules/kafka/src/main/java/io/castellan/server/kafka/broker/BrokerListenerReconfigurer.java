@@ -4,12 +4,12 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.kafka.handler.config.ListenerConfigValidator;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.io.IOException;
@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Applies dynamic listener config (KIP-226). It first updates the security config, then binds the
- * new addresses, and then updates the broker's registration in ZooKeeper, which announces the
- * change. The connections of removed listeners are closed last.
+ * new addresses, and then updates the broker's registration, which announces the change. The
+ * connections of removed listeners are closed last.
  *
  * <p>Owned by a lane that may block on disk and DNS. {@link #check} can be called from any thread
  * that may block.
@@ -55,7 +55,7 @@ final class BrokerListenerReconfigurer implements ListenerConfigValidator {
   /**
    * Creates the object that applies dynamic listener config changes.
    *
-   * @param lifecycle updates the broker's registration in ZooKeeper
+   * @param lifecycle updates the broker's registration
    * @param advertisedChecker is notified of the advertised endpoints
    */
   BrokerListenerReconfigurer(

@@ -102,7 +102,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
       BrokerNetworkLayer network,
       BrokerLifecycle lifecycle,
       BrokerStorageLayer storage,
-      ReplicaFetcherAndThrottleFactory replication,
+      ReplicationService replication,
       BrokerCoordinators coordinators) {
     HangingTransactionDetector lateTransactions =
         new HangingTransactionDetector(

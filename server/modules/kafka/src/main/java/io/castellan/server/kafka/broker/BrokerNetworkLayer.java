@@ -4,9 +4,11 @@ import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.Settings;
 import io.castellan.server.config.SocketLimits;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.BatchedPartialFrameCounter;
@@ -18,7 +20,6 @@ import io.castellan.server.kafka.network.SocketServerMetrics;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaMetrics;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MBeanNamePrefix;
@@ -101,6 +102,11 @@ final class BrokerNetworkLayer implements AutoCloseable {
     context.produceLimiter().onStalledLanesChanged(stalledLanes);
   }
 
+  /** Applies a change of the number of network threads. */
+  void onConfigChanged(Settings effective) {
+    eventLoops.limitEventLoops(SocketLimits.eventLoops(effective));
+  }
+
   ClientQuotaManager quotas() {
     return quotas;
   }
@@ -135,7 +141,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
   }
 
   /**
-   * Applies the listener config that is stored in ZooKeeper for this broker.
+   * Applies the listener config that is stored for this broker.
    *
    * @return the reconfigurer that applies later changes of the listener config
    */
@@ -145,7 +151,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
         listenerSecurity.initialize(
             await(
                 listenerSecurity.readDynamicConfig(
-                    lifecycle.metadataCache().brokerId(), lifecycle.zkStores().entityAdmin()))));
+                    lifecycle.metadataCache().brokerId(), lifecycle.store().configs()))));
     return new BrokerListenerReconfigurer(
         listenerSecurity, listeners, lifecycle, advertisedChecker, maintenanceLane);
   }

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.membership.BrokerResources;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -17,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * The lanes and other resources of one broker. {@link #close} stops the maintenance lane first, so
  * that no periodic task touches a closed component, and then the rest in reverse order of creation.
  */
-final class BrokerResourceManager implements AutoCloseable {
+final class BrokerResourceManager implements BrokerResources, AutoCloseable {
   /** The number of queued tasks at which a lane rejects new work. */
   private static final int LANE_CAPACITY = 1 << 17;
 
@@ -68,8 +69,8 @@ final class BrokerResourceManager implements AutoCloseable {
     return maintenanceLane;
   }
 
-  /** Registers a resource to close with the broker, and returns it. */
-  <T extends AutoCloseable> T add(T resource) {
+  @Override
+  public <T extends AutoCloseable> T add(T resource) {
     return resources.add(resource);
   }
 
@@ -98,7 +99,8 @@ final class BrokerResourceManager implements AutoCloseable {
     return maintenance.add(resource);
   }
 
-  Lane startLane(String name) {
+  @Override
+  public Lane startLane(String name) {
     Lane lane = createLane(name);
     lane.startOnDemand();
     return add(lane);

@@ -23,7 +23,7 @@ import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.partition.StalledDiskControllerRequestGuard;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
-import io.castellan.server.kafka.zk.store.UnsupportedTopics;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.lane.BackgroundIoExecutor;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -80,7 +80,8 @@ record BrokerStorageLayer(
       DynamicBrokerConfig settings,
       LogDirectories directories,
       BrokerLifecycle lifecycle,
-      ReplicaFetcherAndThrottleFactory replication,
+      UnsupportedTopics unsupported,
+      ReplicationService replication,
       BrokerResourceManager runtime) {
     BrokerThreadCounts sizing = BrokerThreadCounts.of(settings.effective());
     List<LogDirectory> online = directories.online();
@@ -104,12 +105,12 @@ record BrokerStorageLayer(
             replication::moveBytesPerSecond);
     ReplicaManager replicaManager =
         ReplicaManager.open(
-            replicaSettings(config, settings, lifecycle),
+            replicaSettings(config, settings, lifecycle, unsupported),
             logManager,
             partitions,
             replication.replicationContext(),
             mover,
-            lifecycle.zkStores()::reportLogDirEvent);
+            lifecycle::reportLogDirEvent);
     // Resources are closed in reverse order of registration. Register the log manager first, so
     // that it is closed after every component that writes to the logs.
     runtime.addLogManager(logManager);
@@ -203,8 +204,10 @@ record BrokerStorageLayer(
   }
 
   private static ReplicaManager.Config replicaSettings(
-      BrokerConfig config, DynamicBrokerConfig settings, BrokerLifecycle lifecycle) {
-    UnsupportedTopics unsupported = lifecycle.zkStores().unsupportedTopics();
+      BrokerConfig config,
+      DynamicBrokerConfig settings,
+      BrokerLifecycle lifecycle,
+      UnsupportedTopics unsupported) {
     LogConfigResolver logConfigs = new LogConfigResolver();
     return new ReplicaManager.Config(
         lifecycle.metadataCache().brokerId(),

@@ -2,11 +2,11 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;

@@ -18,8 +18,7 @@ import org.slf4j.LoggerFactory;
  * Resolves the host names that have connection quotas. Names are resolved whenever these quotas
  * change, and again every minute while one fails to resolve, because DNS may come up after the
  * broker. The hosts in {@code max.connections.per.ip.overrides} are resolved by {@link
- * MaxConnectionsOverrideDnsResolver} instead, before the first connection is accepted. Owned by a
- * lane.
+ * ConnectionLimitResolver} instead, before the first connection is accepted. Owned by a lane.
  */
 final class ConnectionQuotaDnsResolver {
   static final int RETRY_INTERVAL_MS = 60_000;
@@ -29,7 +28,7 @@ final class ConnectionQuotaDnsResolver {
   private final ClientQuotaManager quotas;
   private final Lane lane;
   private final Executor dnsExecutor;
-  private final MaxConnectionsOverrideDnsResolver.DnsLookup lookup;
+  private final ConnectionLimitResolver.DnsLookup lookup;
   private Set<String> hosts = Set.of();
   private Set<String> unresolved = Set.of();
   private Map<InetAddress, String> hostsByAddress = Map.of();
@@ -49,7 +48,7 @@ final class ConnectionQuotaDnsResolver {
       ClientQuotaManager quotas,
       Lane lane,
       Executor dnsExecutor,
-      MaxConnectionsOverrideDnsResolver.DnsLookup lookup) {
+      ConnectionLimitResolver.DnsLookup lookup) {
     this.quotas = quotas;
     this.lane = lane;
     this.dnsExecutor = dnsExecutor;

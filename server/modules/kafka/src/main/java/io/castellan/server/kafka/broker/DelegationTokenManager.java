@@ -6,10 +6,9 @@ import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.DelegationTokenSettings;
 import io.castellan.server.kafka.handler.security.DelegationTokenService;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.security.DelegationTokenHmacGenerator;
-import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
+import io.castellan.server.kafka.store.TokenStore;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import java.security.SecureRandom;
@@ -39,7 +38,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   private final Clock clock;
   private final SecureRandom random = new SecureRandom();
   private final Map<CredentialKey, ScramCredential> credentials = new ConcurrentHashMap<>();
-  private volatile @Nullable ZkDelegationTokenStore store;
+  private volatile @Nullable TokenStore store;
 
   private record CredentialKey(String tokenId, ScramHash hash) {}
 
@@ -51,8 +50,8 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   }
 
   /** Returns the service that the handlers of the delegation token APIs share. */
-  DelegationTokenService operations(MetadataCache metadataCache, ZkStores zkStores) {
-    return new DelegationTokenService(settings, hmacs, metadataCache, zkStores, clock);
+  DelegationTokenService operations(MetadataCache metadataCache, TokenStore tokenStore) {
+    return new DelegationTokenService(settings, hmacs, metadataCache, tokenStore, clock);
   }
 
   /**
@@ -62,8 +61,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
    * @param lane runs the expiry check
    * @return a future that completes when all tokens are loaded
    */
-  CompletableFuture<Void> start(
-      MetadataCache metadataCache, ZkDelegationTokenStore tokenStore, Lane lane) {
+  CompletableFuture<Void> start(MetadataCache metadataCache, TokenStore tokenStore, Lane lane) {
     if (hmacs == null) {
       return CompletableFuture.completedFuture(null);
     }
@@ -76,8 +74,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
     return tokenStore.loadAndWatch();
   }
 
-  private void expireTokens(
-      MetadataCache metadataCache, ZkDelegationTokenStore tokenStore, Lane lane) {
+  private void expireTokens(MetadataCache metadataCache, TokenStore tokenStore, Lane lane) {
     if (metadataCache.isController()) {
       long nowMs = clock.wallClockMs();
       for (DelegationToken token : tokenStore.tokens().values()) {
@@ -100,7 +97,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
 
   @Override
   public @Nullable TokenCredential find(String tokenId, ScramHash hash) {
-    ZkDelegationTokenStore currentStore = store;
+    TokenStore currentStore = store;
     DelegationToken token = currentStore == null ? null : currentStore.tokens().get(tokenId);
     long nowMs = clock.wallClockMs();
     if (hmacs == null || token == null || token.isExpired(nowMs)) {

@@ -5,7 +5,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.store.ConfigStore;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -56,12 +56,12 @@ final class DynamicBrokerConfig {
    *
    * @return a future that completes when the config is loaded
    */
-  CompletableFuture<Void> load(ZkEntityConfigAdmin entityAdmin) {
+  CompletableFuture<Void> load(ConfigStore configStore) {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
-    entityAdmin.read(
+    configStore.read(
         "brokers/" + BrokerConfigLayers.DEFAULT_NAME,
         (defaultsError, clusterDefaults) ->
-            entityAdmin.read(
+            configStore.read(
                 "brokers/" + brokerId,
                 (error, perBroker) -> {
                   effective =

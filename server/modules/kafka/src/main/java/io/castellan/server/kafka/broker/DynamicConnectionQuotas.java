@@ -9,8 +9,8 @@ import java.net.InetAddress;
 
 /** Keeps the connection limits of all listeners in step with the broker's config. */
 final class DynamicConnectionQuotas {
-  private final MaxConnectionsOverrideDnsResolver overrideResolver =
-      new MaxConnectionsOverrideDnsResolver(InetAddress::getAllByName);
+  private final ConnectionLimitResolver overrideResolver =
+      new ConnectionLimitResolver(InetAddress::getAllByName);
   private final String interBrokerListener;
   private final ConnectionQuotas quotas;
 

@@ -6,9 +6,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.InitialScramUsers;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin.VersionedConfig;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.store.ConfigStore.VersionedConfig;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.Map;
@@ -31,10 +31,10 @@ final class InitialScramCredentials {
   private InitialScramCredentials() {}
 
   /**
-   * Writes each user's SCRAM credentials to ZooKeeper, unless the stored credentials already match
-   * the user's password.
+   * Writes each user's SCRAM credentials, unless the stored credentials already match the user's
+   * password.
    */
-  static void store(String users, ZkEntityConfigAdmin admin) throws Exception {
+  static void store(String users, ConfigStore admin) throws Exception {
     for (Map.Entry<String, String> user : InitialScramUsers.parse(users).entrySet()) {
       boolean stored;
       do {
@@ -44,10 +44,10 @@ final class InitialScramCredentials {
   }
 
   /**
-   * Tries to store a user's SCRAM credentials in ZooKeeper. Returns false if another broker changed
-   * the user's config at the same time.
+   * Tries to store a user's SCRAM credentials. Returns false if another broker changed the user's
+   * config at the same time.
    */
-  private static boolean tryStore(String user, String password, ZkEntityConfigAdmin admin)
+  private static boolean tryStore(String user, String password, ConfigStore admin)
       throws Exception {
     String path = "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user);
     CompletableFuture<VersionedConfig> read = new CompletableFuture<>();

@@ -88,8 +88,8 @@ final class InitialTopicCreator {
       return;
     }
     lifecycle
-        .zkStores()
-        .topicAdmin()
+        .store()
+        .topics()
         .createTopic(
             name, validated.replicas(), validated.config(), error -> onCreated(name, error, done));
   }

@@ -3,10 +3,8 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.AddOffsetsToTxn;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
-import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.kafka.protocol.message.AlterClientQuotas;
 import io.castellan.kafka.protocol.message.AlterConfigs;
-import io.castellan.kafka.protocol.message.AlterPartition;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
@@ -14,7 +12,6 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
-import io.castellan.kafka.protocol.message.ControlledShutdown;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.CreateDelegationToken;
 import io.castellan.kafka.protocol.message.CreatePartitions;
@@ -49,7 +46,6 @@ import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.kafka.protocol.message.JoinGroup;
-import io.castellan.kafka.protocol.message.LeaderAndIsr;
 import io.castellan.kafka.protocol.message.LeaveGroup;
 import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListGroups;
@@ -72,14 +68,12 @@ import io.castellan.kafka.protocol.message.ShareAcknowledge;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
-import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.kafka.protocol.message.StreamsGroupTopologyDescriptionUpdate;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import io.castellan.kafka.protocol.message.UpdateFeatures;
-import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.kafka.protocol.message.WriteShareGroupState;
 import io.castellan.kafka.protocol.message.WriteTxnMarkers;
 import io.castellan.server.config.BrokerConfig;
@@ -110,13 +104,6 @@ import io.castellan.server.kafka.handler.config.IncrementalAlterConfigsHandler;
 import io.castellan.server.kafka.handler.config.ListConfigResourcesHandler;
 import io.castellan.server.kafka.handler.config.ListenerConfigValidator;
 import io.castellan.server.kafka.handler.config.PushTelemetryHandler;
-import io.castellan.server.kafka.handler.controller.AllocateProducerIdsHandler;
-import io.castellan.server.kafka.handler.controller.AlterPartitionHandler;
-import io.castellan.server.kafka.handler.controller.ControlledShutdownHandler;
-import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerSharedState;
-import io.castellan.server.kafka.handler.controller.LeaderAndIsrHandler;
-import io.castellan.server.kafka.handler.controller.StopReplicaHandler;
-import io.castellan.server.kafka.handler.controller.UpdateMetadataHandler;
 import io.castellan.server.kafka.handler.fetch.FetchHandler;
 import io.castellan.server.kafka.handler.fetch.FetchSessionCache;
 import io.castellan.server.kafka.handler.fetch.ListOffsetsHandler;
@@ -181,17 +168,18 @@ import io.castellan.server.kafka.handler.txn.WriteTxnMarkersHandler;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.runtime.ShareSessionCache;
+import io.castellan.server.kafka.store.AclStore;
+import io.castellan.server.kafka.store.MetadataStore;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.zk.store.KafkaAclStore;
 import io.castellan.server.lane.Clock;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -203,7 +191,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The table of all Kafka APIs that the broker serves, each with its request record and its handler.
- * An API that is not listed here is not advertised in ApiVersions.
+ * {@link BrokerLifecycle#serveControlPlane} adds those between the controller and the brokers. No
+ * other API is advertised in ApiVersions.
  */
 public final class KafkaApis {
   private static final Logger log = LoggerFactory.getLogger(KafkaApis.class);
@@ -214,7 +203,7 @@ public final class KafkaApis {
   private final KafkaApiHandlerRegistry registry;
   private final BrokerConfig config;
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final MetadataStore store;
   private final ControllerClient controllerClient;
   private final Supplier<ClusterImage> image;
   private final ClusterMetadataLookup cluster;
@@ -225,7 +214,7 @@ public final class KafkaApis {
     this.registry = registry;
     this.config = config;
     this.metadataCache = lifecycle.metadataCache();
-    this.zkStores = lifecycle.zkStores();
+    this.store = lifecycle.store();
     this.controllerClient = lifecycle.controllerClient();
     this.image = metadataCache::image;
     this.cluster =
@@ -236,7 +225,7 @@ public final class KafkaApis {
   /** Registers the handlers of the APIs that clients use to discover the cluster. */
   public void serveMetadata() {
     AutoTopicCreationManager autoCreation =
-        new AutoTopicCreationManager(metadataCache, zkStores, config);
+        new AutoTopicCreationManager(metadataCache, store.topics(), config);
     registry.register(
         ApiVersions.Request.class,
         new ApiVersionsHandler(
@@ -274,7 +263,7 @@ public final class KafkaApis {
     registry.register(
         Produce.Request.class,
         new ProduceHandler(partitions, cluster, appends, this::disableProduceByTopicId),
-        zkStores.assignsTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
+        store.topics().assignsTopicIds() ? ApiKey.PRODUCE.maxVersion() : LAST_PRODUCE_BY_NAME);
   }
 
   private void disableProduceByTopicId() {
@@ -322,7 +311,7 @@ public final class KafkaApis {
     registry.register(ListGroups.Request.class, new ListGroupsHandler(groups));
     registry.register(DescribeGroups.Request.class, new DescribeGroupsHandler(groups));
     registry.register(DeleteGroups.Request.class, new DeleteGroupsHandler(groups));
-    LegacyZkOffsetStorage zkOffsets = zkStores.offsets();
+    LegacyZkOffsetStorage zkOffsets = store.offsets();
     registry.register(
         OffsetCommit.Request.class,
         new OffsetCommitHandler(
@@ -338,7 +327,7 @@ public final class KafkaApis {
     }
     if (config.streamsGroups().served()) {
       StreamsInternalTopicCreator internalTopics =
-          new StreamsInternalTopicCreator(metadataCache, zkStores, config, clock);
+          new StreamsInternalTopicCreator(metadataCache, store.topics(), config, clock);
       registry.register(
           StreamsGroupHeartbeat.Request.class,
           new StreamsGroupHeartbeatHandler(groups, internalTopics));
@@ -355,7 +344,7 @@ public final class KafkaApis {
    * and write share group state.
    */
   void serveShareGroups(BrokerCoordinators coordinators, HostedPartitionRegistry partitions) {
-    ShareCoordinatorAndManagerFactory shares = coordinators.shares();
+    ShareService shares = coordinators.shares();
     if (config.shareGroups().served()) {
       CoordinatorRouter<GroupCoordinatorShard> groups = coordinators.groups().shards();
       ShareSessionCache sessions = new ShareSessionCache(config.shareGroups().maxSessions());
@@ -432,14 +421,14 @@ public final class KafkaApis {
   }
 
   /** Registers the handlers of the APIs that manage topics, partitions, configs and features. */
-  public void serveAdmin(ListenerConfigValidator listenerValidator) {
+  public void serveAdmin(ListenerConfigValidator listenerValidator, UnsupportedTopics unsupported) {
     registry.register(
-        CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, zkStores, config));
+        CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, store.topics(), config));
     registry.register(
         DeleteTopics.Request.class,
-        new DeleteTopicsHandler(metadataCache, zkStores, config.topicCreation().deletable()));
+        new DeleteTopicsHandler(metadataCache, store.topics(), config.topicCreation().deletable()));
     registry.register(
-        CreatePartitions.Request.class, new CreatePartitionsHandler(metadataCache, zkStores));
+        CreatePartitions.Request.class, new CreatePartitionsHandler(metadataCache, store.topics()));
     registry.register(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
     registry.register(
         AlterPartitionReassignments.Request.class,
@@ -451,24 +440,26 @@ public final class KafkaApis {
         DescribeConfigs.Request.class, new DescribeConfigsHandler(metadataCache, config));
     registry.register(
         AlterConfigs.Request.class,
-        new AlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
+        new AlterConfigsHandler(
+            metadataCache, store.configs(), unsupported, config, listenerValidator));
     registry.register(
         IncrementalAlterConfigs.Request.class,
-        new IncrementalAlterConfigsHandler(metadataCache, zkStores, config, listenerValidator));
+        new IncrementalAlterConfigsHandler(
+            metadataCache, store.configs(), unsupported, config, listenerValidator));
     registry.register(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
     registry.register(
-        UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, zkStores));
+        UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, store.features()));
   }
 
   /** Registers the API handlers for authentication, ACLs, quotas and delegation tokens. */
-  void serveSecurity(KafkaAclStore acls, DelegationTokenManager tokens) {
+  void serveSecurity(AclStore acls, DelegationTokenManager tokens) {
     registry.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
     registry.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
     registry.register(
         DescribeUserScramCredentials.Request.class, new DescribeUserScramCredentialsHandler(image));
     registry.register(
         AlterUserScramCredentials.Request.class,
-        new AlterUserScramCredentialsHandler(metadataCache, zkStores));
+        new AlterUserScramCredentialsHandler(metadataCache, store.configs()));
     registry.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
     registry.register(CreateAcls.Request.class, new CreateAclsHandler(acls));
     registry.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
@@ -476,8 +467,9 @@ public final class KafkaApis {
         DescribeClientQuotas.Request.class,
         new DescribeClientQuotasHandler(() -> ClientQuotaLoader.quotaSnapshot(image.get())));
     registry.register(
-        AlterClientQuotas.Request.class, new AlterClientQuotasHandler(metadataCache, zkStores));
-    DelegationTokenService tokenOperations = tokens.operations(metadataCache, zkStores);
+        AlterClientQuotas.Request.class,
+        new AlterClientQuotasHandler(metadataCache, store.configs()));
+    DelegationTokenService tokenOperations = tokens.operations(metadataCache, store.tokens());
     registry.register(
         CreateDelegationToken.Request.class, new CreateDelegationTokenHandler(tokenOperations));
     registry.register(
@@ -486,24 +478,6 @@ public final class KafkaApis {
         ExpireDelegationToken.Request.class, new ExpireDelegationTokenHandler(tokenOperations));
     registry.register(
         DescribeDelegationToken.Request.class, new DescribeDelegationTokenHandler(tokenOperations));
-  }
-
-  /** Registers the handlers of the requests that brokers send to the controller. */
-  public void serveRequestsToController() {
-    registry.register(
-        AlterPartition.Request.class, new AlterPartitionHandler(metadataCache, controllerClient));
-    registry.register(
-        ControlledShutdown.Request.class, new ControlledShutdownHandler(controllerClient));
-    registry.register(
-        AllocateProducerIds.Request.class,
-        new AllocateProducerIdsHandler(zkStores, controllerClient));
-  }
-
-  /** Registers the handlers of the requests that the controller sends to brokers. */
-  void serveRequestsFromController(ControllerRequestHandlerSharedState controllerRequests) {
-    registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(controllerRequests));
-    registry.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(controllerRequests));
-    registry.register(StopReplica.Request.class, new StopReplicaHandler(controllerRequests));
   }
 
   /**

@@ -4,17 +4,15 @@ import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.SocketLimits;
 import io.castellan.server.config.StartupTopicSpec;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.heap.StateBudget;
-import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.handler.controller.ControllerRequestHandlerSharedState;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
 import io.castellan.server.kafka.handler.produce.TxnVerifyingBatchAppender;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metrics.BrokerState;
 import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
@@ -22,15 +20,15 @@ import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.kafka.zk.store.KafkaAclStore;
-import io.castellan.server.kafka.zk.store.UnsupportedTopics;
+import io.castellan.server.kafka.store.AclStore;
+import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Objects;
@@ -40,25 +38,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Kafka broker. {@link #startComponents} lists its layers in the order in which they start, and
- * {@link KafkaApis} lists the requests that it serves.
+ * A Kafka broker. {@link #startComponents} lists the phases of its startup, and {@link KafkaApis}
+ * lists the requests that it serves.
  *
  * <p>Not thread-safe: one thread starts it, and the same or another thread closes it afterwards.
  */
 public final class KafkaBroker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KafkaBroker.class);
-
-  /**
-   * The name of the file in which the broker saves its ZooKeeper session credentials. It can be
-   * kept in a log directory, because Apache Kafka ignores regular files there.
-   */
-  private static final String SESSION_FILE = ".castellan_session";
 
   /**
    * How long the broker waits, after receiving its initial cluster metadata, before it clears its
@@ -85,6 +76,24 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable BrokerMetricsPublisher monitoring;
   private @Nullable IsrRejoinTracker rejoin;
 
+  /** What the broker reads from the metadata store before it opens its logs. */
+  private record StoredState(
+      UnsupportedTopics unsupported,
+      BrokerListenerReconfigurer listenerReconfigurer,
+      AclStore acls,
+      DynamicBrokerConfig settings) {}
+
+  /**
+   * The layers behind the request handlers, which hold the broker's partitions and what is stored
+   * in them.
+   */
+  private record DataLayers(
+      ReplicationService replication,
+      BrokerStorageLayer storage,
+      Executor reads,
+      BrokerCoordinators coordinators,
+      ReplicaStateChangeApplier replicas) {}
+
   private KafkaBroker(BrokerConfig config, BrokerResourceManager runtime) {
     this.config = config;
     this.runtime = runtime;
@@ -93,7 +102,7 @@ public final class KafkaBroker implements AutoCloseable {
   /**
    * Starts a broker and returns once it serves clients.
    *
-   * @param zooKeeper returns the ZooKeeper servers, reached through the given event loop
+   * @param connector chooses the metadata store
    * @param onFailure called when a lane fails on a broken invariant; everything acknowledged is on
    *     disk, and the process must exit
    * @param onAllLogDirsFailed called when all log directories are offline; the broker should then
@@ -102,12 +111,12 @@ public final class KafkaBroker implements AutoCloseable {
    */
   public static KafkaBroker start(
       BrokerConfig config,
-      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
+      BrokerLifecycle.Connector connector,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
       Runnable onAllLogDirsFailed)
       throws Exception {
-    return start(config, zooKeeper, null, clock, onFailure, onAllLogDirsFailed);
+    return start(config, connector, null, clock, onFailure, onAllLogDirsFailed);
   }
 
   /**
@@ -118,7 +127,7 @@ public final class KafkaBroker implements AutoCloseable {
    */
   public static KafkaBroker start(
       BrokerConfig config,
-      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
+      BrokerLifecycle.Connector connector,
       @Nullable MetadataQuorumDescriber quorum,
       Clock clock,
       BiConsumer<Lane, Throwable> onFailure,
@@ -126,7 +135,7 @@ public final class KafkaBroker implements AutoCloseable {
       throws Exception {
     KafkaBroker broker = new KafkaBroker(config, new BrokerResourceManager(clock, onFailure));
     try {
-      broker.startComponents(zooKeeper, quorum, onAllLogDirsFailed);
+      broker.startComponents(connector, quorum, onAllLogDirsFailed);
       return broker;
     } catch (Exception e) {
       broker.close();
@@ -135,165 +144,60 @@ public final class KafkaBroker implements AutoCloseable {
   }
 
   private void startComponents(
-      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
+      BrokerLifecycle.Connector connector,
       @Nullable MetadataQuorumDescriber quorum,
       Runnable onAllLogDirsFailed)
       throws Exception {
-    Clock clock = runtime.clock();
-    Lane maintenanceLane = runtime.maintenanceLane();
-    long startedMs = clock.monotonicMs();
+    long startedMs = runtime.clock().monotonicMs();
     // Parse the request limits first, so that an invalid limit fails startup immediately and not
     // later, while a component is starting or a request is being handled.
     KafkaRequestResourceLimits unused = KafkaRequestResourceLimits.get();
-    BrokerMetricsPublisher monitoring = new BrokerMetricsPublisher(config, runtime);
-    this.monitoring = monitoring;
+    monitoring = new BrokerMetricsPublisher(config, runtime);
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
-    // Start the network layer and bind the listener ports.
-    NettyTransport eventLoops =
-        runtime.add(NettyTransport.open("kafka", config.sockets().eventLoops()));
-    Codecs codecs = Codecs.compiling(maintenanceLane, Codecs.HOT_AFTER);
-    BrokerAuthManager security = new BrokerAuthManager(config, codecs, clock);
-    this.auth = security;
-    runtime.add(security.listenerSecurity());
-    BrokerNetworkLayer network =
-        serving.add(new BrokerNetworkLayer(config, eventLoops, codecs, security, clock));
-    listeners = network.listeners();
-    monitoring.start(eventLoops);
-
-    // Open the ZooKeeper session, and read the broker ID, cluster ID and dynamic config. The
-    // dynamic listeners are bound before log recovery, so that a port that is in use is reported
-    // early.
-    BrokerLifecycle lifecycle = connect(zooKeeper, network, directories);
-    this.lifecycle = lifecycle;
-    runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
-    await(lifecycle.checkClusterSupported());
-    ClusterAndBrokerId identity = resolveIdentity(lifecycle, directories);
-    UnsupportedTopics unsupported = lifecycle.zkStores().unsupportedTopics();
-    await(unsupported.load(new TieredStorageTraces(config.settings(), directories)::existFor));
-    BrokerListenerReconfigurer listenerReconfigurer =
-        network.applyDynamicConfig(lifecycle, maintenanceLane);
-    KafkaAclStore acls = security.load(lifecycle, runtime);
-    DynamicBrokerConfig settings = new DynamicBrokerConfig(config.settings(), identity.brokerId());
-    await(settings.load(lifecycle.zkStores().entityAdmin()));
-    settings.subscribe(effective -> eventLoops.limitEventLoops(SocketLimits.eventLoops(effective)));
-
-    // Recover the logs and set up replication.
-    PartitionHeapCheck.run(directories, StateBudget.PROCESS, Runtime.getRuntime().maxMemory());
-    monitoring.setState(BrokerState.RECOVERY);
-    ReplicaFetcherAndThrottleFactory replication =
-        new ReplicaFetcherAndThrottleFactory(config, lifecycle, network.interBroker());
-    BrokerStorageLayer storage =
-        BrokerStorageLayer.start(config, settings, directories, lifecycle, replication, runtime);
-
-    reportDiskFailures(directories, lifecycle, onAllLogDirsFailed);
-    Executor reads = runtime.startBlockingPool("reader", storage.sizing().readThreadsPerDir());
-    storage.onStalledLanesChanged(network::onStalledLanesChanged);
-
-    // Create the group, transaction and share coordinators.
-    BrokerCoordinators coordinators =
-        runtime.add(
-            new BrokerCoordinators(
-                config, settings::effective, lifecycle, storage, network.interBroker(), runtime));
-    ReplicaStateChangeApplier replicas =
-        storage.withStallProtection(
-            coordinators.withCoordinatorLeadership(storage.replicaManager(), identity.brokerId()));
-    ControllerRequestHandlerSharedState controllerRequests =
-        new ControllerRequestHandlerSharedState(
-            lifecycle.metadataCache(),
-            lifecycle.zkStores(),
-            lifecycle.controllerClient(),
-            replicas,
-            storage.partitions());
-
-    // Register the request handlers.
-    HostedPartitionRegistry partitions = storage.partitions();
-    BooleanSupplier verifiesPartitions =
-        () -> TransactionSettings.verifiesPartitions(settings.effective());
-    KafkaApis apis = new KafkaApis(network.apiTable(), config, lifecycle);
-    apis.serveMetadata();
-    apis.serveQuorum(quorum);
-    apis.serveProduce(
-        partitions,
-        new TxnVerifyingBatchAppender(coordinators.txnPartitionVerifier(), verifiesPartitions));
-    apis.serveLogs(storage, replication.throttle("leader"), reads, clock);
-    apis.serveGroups(coordinators.groups().shards(), clock);
-    apis.serveShareGroups(coordinators, partitions);
-    apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
-    apis.serveAdmin(listenerReconfigurer);
-    apis.serveSecurity(acls, security.tokens());
-    apis.serveRequestsToController();
-    apis.serveRequestsFromController(controllerRequests);
-    apis.serveTelemetry(monitoring.telemetry());
-    coordinators.enableGroupProtocols(
-        network.apiTable(),
-        config.controller().interBrokerVersion(),
-        lifecycle.zkStores().assignsTopicIds());
-
-    // Join the cluster, and apply its metadata from now on.
-    MetadataCache metadataCache = lifecycle.metadataCache();
-    ConnectionQuotaDnsResolver quotaHostResolver =
-        new ConnectionQuotaDnsResolver(network.quotas(), maintenanceLane);
-    metadataCache.addImageListener(coordinators::onImage);
-    metadataCache.addImageListener(
-        (before, after) ->
-            settings.onImage(before, after, network.connectionQuotas(), storage.replicaManager()));
-    metadataCache.addImageListener(listenerReconfigurer::onImage);
-    metadataCache.addImageListener(
-        (before, after) ->
-            ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
-    metadataCache.addImageListener(monitoring::onImage);
-    metadataCache.addImageListener(
-        (before, after) -> unsupported.onImage(before, after, replicas::updateTopicConfig));
-    join(lifecycle, replicas, controllerRequests, network, storage.logManager());
-
-    String initialTopics = config.settings().originals().get(StartupTopicSpec.KEY);
-    if (initialTopics != null) {
-      new InitialTopicCreator(config, lifecycle).createAll(initialTopics);
-    }
-
-    // Publish the metrics, and only then begin to serve clients.
-    monitoring.addComponents(network, lifecycle, storage, replication, coordinators);
-    serving.add(
-        () -> {
-          monitoring.setState(BrokerState.PENDING_CONTROLLED_SHUTDOWN);
-          try {
-            shutDownUnlessKilled(replication);
-          } finally {
-            monitoring.setState(BrokerState.SHUTTING_DOWN);
-          }
-        });
-    monitoring.setState(BrokerState.RUNNING);
-    network.open(maintenanceLane);
-    rejoin = IsrRejoinTracker.start(lifecycle, partitions, maintenanceLane);
+    BrokerNetworkLayer network = bindListeners();
+    ClusterAndBrokerId identity = connect(connector, network, directories);
+    StoredState stored = loadStoredState(network, directories);
+    DataLayers data = recoverLogs(network, directories, stored, onAllLogDirsFailed);
+    registerHandlers(network, stored, data, quorum);
+    followMetadata(network, stored, data);
+    join(network, data);
+    serveClients(network, data);
     log.info(
         "broker started id={} cluster={} ms={}",
         identity.brokerId(),
         identity.clusterId(),
-        clock.monotonicMs() - startedMs);
+        runtime.clock().monotonicMs() - startedMs);
   }
 
-  private BrokerLifecycle connect(
-      Function<NettyTransport, ZkClientConnectionConfig> zooKeeper,
-      BrokerNetworkLayer network,
-      LogDirectories directories) {
-    // The ZooKeeper client gets its own event loop, so that load from Kafka clients cannot make the
-    // broker's session expire.
-    ZkClientConnectionConfig servers =
-        zooKeeper.apply(runtime.add(NettyTransport.open("zk-client", 1)));
-    return runtime.add(
-        BrokerLifecycle.connect(
-            BrokerMembershipConfig.of(config),
-            servers,
-            network.controlPlane(),
-            runtime.startLane("controller"),
-            directories.online().get(0).path().resolve(SESSION_FILE)));
+  /** Starts the network layer and binds the listener ports. */
+  private BrokerNetworkLayer bindListeners() throws IOException {
+    NettyTransport eventLoops =
+        runtime.add(NettyTransport.open("kafka", config.sockets().eventLoops()));
+    Codecs codecs = Codecs.compiling(runtime.maintenanceLane(), Codecs.HOT_AFTER);
+    auth = new BrokerAuthManager(config, codecs, runtime.clock());
+    runtime.add(auth.listenerSecurity());
+    BrokerNetworkLayer network =
+        serving.add(new BrokerNetworkLayer(config, eventLoops, codecs, auth, runtime.clock()));
+    listeners = network.listeners();
+    monitoring().start(eventLoops);
+    return network;
   }
 
-  /** Determines the broker and cluster ids, and checks or writes each {@code meta.properties}. */
-  private ClusterAndBrokerId resolveIdentity(BrokerLifecycle lifecycle, LogDirectories directories)
+  /**
+   * Connects to the metadata store, determines the broker and cluster ids, and checks or writes
+   * each {@code meta.properties}.
+   */
+  private ClusterAndBrokerId connect(
+      BrokerLifecycle.Connector connector, BrokerNetworkLayer network, LogDirectories directories)
       throws Exception {
+    lifecycle =
+        runtime.add(
+            connector.connect(
+                config, network.controlPlane(), directories.online().get(0).path(), runtime));
+    runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
+    await(lifecycle.checkClusterSupported());
     int storedId = directories.brokerId();
     ClusterAndBrokerId identity =
         await(
@@ -303,17 +207,76 @@ public final class KafkaBroker implements AutoCloseable {
         identity.brokerId(),
         identity.clusterId(),
         directories.hasNewDirectory()
-            ? await(lifecycle.zkStores().topicAdmin().assignedTo(identity.brokerId()))
+            ? await(lifecycle.store().topics().assignedTo(identity.brokerId()))
             : Set.of(),
         runtime.clock().wallClockMs());
     return identity;
   }
 
-  private void reportDiskFailures(
-      LogDirectories directories, BrokerLifecycle lifecycle, Runnable onAllLogDirsFailed) {
+  /**
+   * Reads the dynamic configs, credentials and ACLs. The dynamic listeners are bound here, before
+   * log recovery, so that a port that is in use is reported early.
+   */
+  private StoredState loadStoredState(BrokerNetworkLayer network, LogDirectories directories)
+      throws Exception {
+    ConfigStore configs = lifecycle().store().configs();
+    UnsupportedTopics unsupported = new UnsupportedTopics();
+    await(
+        unsupported.load(
+            configs, new TieredStorageTraces(config.settings(), directories)::existFor));
+    BrokerListenerReconfigurer listenerReconfigurer =
+        network.applyDynamicConfig(lifecycle(), runtime.maintenanceLane());
+    AclStore acls = auth().load(lifecycle(), runtime);
+    DynamicBrokerConfig settings = new DynamicBrokerConfig(config.settings(), brokerId());
+    await(settings.load(configs));
+    settings.subscribe(network::onConfigChanged);
+    return new StoredState(unsupported, listenerReconfigurer, acls, settings);
+  }
+
+  /**
+   * Recovers the logs, and sets up replication and the group, transaction and share coordinators.
+   */
+  private DataLayers recoverLogs(
+      BrokerNetworkLayer network,
+      LogDirectories directories,
+      StoredState stored,
+      Runnable onAllLogDirsFailed)
+      throws Exception {
+    PartitionHeapCheck.run(directories, StateBudget.PROCESS, Runtime.getRuntime().maxMemory());
+    monitoring().setState(BrokerState.RECOVERY);
+    ReplicationService replication =
+        new ReplicationService(config, lifecycle(), network.interBroker());
+    BrokerStorageLayer storage =
+        BrokerStorageLayer.start(
+            config,
+            stored.settings,
+            directories,
+            lifecycle(),
+            stored.unsupported,
+            replication,
+            runtime);
+    reportDiskFailures(directories, onAllLogDirsFailed);
+    Executor reads = runtime.startBlockingPool("reader", storage.sizing().readThreadsPerDir());
+    storage.onStalledLanesChanged(network::onStalledLanesChanged);
+    BrokerCoordinators coordinators =
+        runtime.add(
+            new BrokerCoordinators(
+                config,
+                stored.settings::effective,
+                lifecycle(),
+                storage,
+                network.interBroker(),
+                runtime));
+    ReplicaStateChangeApplier replicas =
+        storage.withStallProtection(
+            coordinators.withCoordinatorLeadership(storage.replicaManager(), brokerId()));
+    return new DataLayers(replication, storage, reads, coordinators, replicas);
+  }
+
+  private void reportDiskFailures(LogDirectories directories, Runnable onAllLogDirsFailed) {
     directories.onOffline(
         failed -> {
-          lifecycle.zkStores().reportLogDirEvent();
+          lifecycle().reportLogDirEvent();
           if (directories.online().isEmpty()) {
             // If the broker is already shutting down, the maintenance lane has stopped and does not
             // run the onAllLogDirsFailed callback.
@@ -325,50 +288,109 @@ public final class KafkaBroker implements AutoCloseable {
     directories.checkOnline();
   }
 
+  private void registerHandlers(
+      BrokerNetworkLayer network,
+      StoredState stored,
+      DataLayers data,
+      @Nullable MetadataQuorumDescriber quorum) {
+    Clock clock = runtime.clock();
+    BrokerCoordinators coordinators = data.coordinators;
+    HostedPartitionRegistry partitions = data.storage.partitions();
+    BooleanSupplier verifiesPartitions =
+        () -> TransactionSettings.verifiesPartitions(stored.settings.effective());
+    KafkaApis apis = new KafkaApis(network.apiTable(), config, lifecycle());
+    apis.serveMetadata();
+    apis.serveQuorum(quorum);
+    apis.serveProduce(
+        partitions,
+        new TxnVerifyingBatchAppender(coordinators.txnPartitionVerifier(), verifiesPartitions));
+    apis.serveLogs(data.storage, data.replication.throttle("leader"), data.reads, clock);
+    apis.serveGroups(coordinators.groups().shards(), clock);
+    apis.serveShareGroups(coordinators, partitions);
+    apis.serveTransactions(coordinators, partitions, verifiesPartitions, clock);
+    apis.serveAdmin(stored.listenerReconfigurer, stored.unsupported);
+    apis.serveSecurity(stored.acls, auth().tokens());
+    lifecycle().serveControlPlane(network.apiTable(), data.replicas, partitions);
+    apis.serveTelemetry(monitoring().telemetry());
+    coordinators.enableGroupProtocols(
+        network.apiTable(),
+        config.controller().interBrokerVersion(),
+        lifecycle().store().topics().assignsTopicIds());
+  }
+
+  /** Applies the cluster's metadata to the broker's components from now on. */
+  private void followMetadata(BrokerNetworkLayer network, StoredState stored, DataLayers data) {
+    MetadataCache metadataCache = lifecycle().metadataCache();
+    ConnectionQuotaDnsResolver quotaHostResolver =
+        new ConnectionQuotaDnsResolver(network.quotas(), runtime.maintenanceLane());
+    metadataCache.addImageListener(data.coordinators::onImage);
+    metadataCache.addImageListener(
+        (before, after) ->
+            stored.settings.onImage(
+                before, after, network.connectionQuotas(), data.storage.replicaManager()));
+    metadataCache.addImageListener(stored.listenerReconfigurer::onImage);
+    metadataCache.addImageListener(
+        (before, after) ->
+            ClientQuotaLoader.onImage(network.quotas(), before, after, quotaHostResolver));
+    metadataCache.addImageListener(monitoring()::onImage);
+    metadataCache.addImageListener(
+        (before, after) ->
+            stored.unsupported.onImage(before, after, data.replicas::updateTopicConfig));
+  }
+
   /**
    * Registers the broker, and waits until it has received its leader and follower roles and the
    * cluster metadata.
    */
-  private void join(
-      BrokerLifecycle lifecycle,
-      ReplicaStateChangeApplier replicas,
-      ControllerRequestHandlerSharedState controllerRequests,
-      BrokerNetworkLayer network,
-      LogManager logManager)
-      throws Exception {
-    LogDirectories directories = logManager.directories();
+  private void join(BrokerNetworkLayer network, DataLayers data) throws Exception {
+    LogManager logManager = data.storage.logManager();
     await(
-        lifecycle.join(replicas, network.listeners()::advertised, directories::mayHaveLostRecords));
+        lifecycle()
+            .join(
+                data.replicas,
+                network.listeners()::advertised,
+                logManager.directories()::mayHaveLostRecords));
     // Accept connections only after registration, because the broker needs its new epoch to reject
     // controller requests that were meant for its previous incarnation.
     network.accept();
-
-    // Wait until a remote controller has sent the cluster metadata, or until this broker has itself
-    // become the controller.
-    MetadataCache metadataCache = lifecycle.metadataCache();
-    CompletableFuture<Void> elected = new CompletableFuture<>();
-    metadataCache.awaitImage(
-        image -> image.controllerId() == metadataCache.brokerId(),
-        MetadataCache.NO_TIMEOUT_MS,
-        image -> elected.complete(null),
-        () -> {});
-    await(CompletableFuture.anyOf(controllerRequests.initialMetadataReceived(), elected));
-
+    await(lifecycle().awaitMetadata());
     Lane lane = runtime.maintenanceLane();
-    lane.execute(
-        () ->
-            lane.schedule(DATA_LOSS_FLAG_DELAY_MS, () -> clearDataLossFlag(lifecycle, logManager)));
+    lane.execute(() -> lane.schedule(DATA_LOSS_FLAG_DELAY_MS, () -> clearDataLossFlag(logManager)));
   }
 
   /**
-   * Clears this broker's possible-data-loss flag and updates its registration in ZooKeeper. Called
-   * after the controller has acted on the flag, which reports that the broker's logs may have lost
-   * records.
+   * Clears this broker's possible-data-loss flag and updates its registration. Called after the
+   * controller has acted on the flag, which reports that the broker's logs may have lost records.
    */
-  private static void clearDataLossFlag(BrokerLifecycle lifecycle, LogManager logManager) {
+  private void clearDataLossFlag(LogManager logManager) {
     if (logManager.directories().clearDataLossFlag(logManager::checkpointLane)) {
-      lifecycle.updateRegistration();
+      lifecycle().updateRegistration();
     }
+  }
+
+  /**
+   * Creates the initial topics and publishes the metrics, and only then begins to serve clients.
+   */
+  private void serveClients(BrokerNetworkLayer network, DataLayers data) throws Exception {
+    String initialTopics = config.settings().originals().get(StartupTopicSpec.KEY);
+    if (initialTopics != null) {
+      new InitialTopicCreator(config, lifecycle()).createAll(initialTopics);
+    }
+    monitoring()
+        .addComponents(network, lifecycle(), data.storage, data.replication, data.coordinators);
+    serving.add(
+        () -> {
+          monitoring().setState(BrokerState.PENDING_CONTROLLED_SHUTDOWN);
+          try {
+            shutDownUnlessKilled(data.replication);
+          } finally {
+            monitoring().setState(BrokerState.SHUTTING_DOWN);
+          }
+        });
+    monitoring().setState(BrokerState.RUNNING);
+    network.open(runtime.maintenanceLane());
+    rejoin =
+        IsrRejoinTracker.start(lifecycle(), data.storage.partitions(), runtime.maintenanceLane());
   }
 
   /** Returns the bound address of a listener, by its index in the listener config. */
@@ -383,24 +405,36 @@ public final class KafkaBroker implements AutoCloseable {
 
   /** Returns the broker's metrics. */
   public ServerMetricsReader metrics() {
-    return Objects.requireNonNull(monitoring, "The broker has not started");
+    return monitoring();
   }
 
   /** Returns the ACLs that the broker currently applies; none if it has no authorizer. */
   public KafkaAclSnapshot acls() {
-    return Objects.requireNonNull(auth, "The broker has not started").acls();
+    return auth().acls();
+  }
+
+  private BrokerMetricsPublisher monitoring() {
+    return Objects.requireNonNull(monitoring, "The broker has not started");
+  }
+
+  private BrokerAuthManager auth() {
+    return Objects.requireNonNull(auth, "The broker has not started");
+  }
+
+  private int brokerId() {
+    return lifecycle().metadataCache().brokerId();
   }
 
   private BrokerListenerManager listeners() {
     return Objects.requireNonNull(listeners, "The broker has not started");
   }
 
-  /** Returns the broker's access to the cluster's metadata and to ZooKeeper. */
+  /** Returns the broker's access to the cluster's metadata and its store. */
   public BrokerLifecycle lifecycle() {
     return Objects.requireNonNull(lifecycle, "The broker has not started");
   }
 
-  private void shutDownUnlessKilled(ReplicaFetcherAndThrottleFactory replication) throws Exception {
+  private void shutDownUnlessKilled(ReplicationService replication) throws Exception {
     if (!runtime.killed().isDone()) {
       await(CompletableFuture.anyOf(replication.controlledShutdown(), runtime.killed()));
     }
@@ -408,16 +442,16 @@ public final class KafkaBroker implements AutoCloseable {
 
   /**
    * Makes {@link #close} look like the death of the process: there is no controlled shutdown, the
-   * ZooKeeper session is left to expire, and the next startup runs log recovery. May be called on
+   * broker's session is left to expire, and the next startup runs log recovery. May be called on
    * any thread.
    */
   public void markKilled() {
     runtime.killed().complete(null);
   }
 
-  /** Returns whether the broker's ZooKeeper session is connected. Callable from any thread. */
+  /** Returns whether the broker is connected to its metadata store. Callable from any thread. */
   public boolean isConnectedToZooKeeper() {
-    return lifecycle != null && lifecycle.isConnectedToZooKeeper();
+    return lifecycle != null && lifecycle.isConnected();
   }
 
   /** Returns why the broker is not back in its ISRs, or null if it is. Callable from any thread. */

@@ -9,10 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/**
- * Resolves a topic's log config: the overrides in its znode on top of the broker's defaults.
- * Thread-safe.
- */
+/** Resolves a topic's log config: its overrides on top of the broker's defaults. Thread-safe. */
 final class LogConfigResolver {
   private static final Logger log = LoggerFactory.getLogger(LogConfigResolver.class);
 
@@ -44,7 +41,7 @@ final class LogConfigResolver {
    * Returns a topic's log config. An invalid value is logged and skipped on its own, because
    * dropping the other overrides, such as unlimited retention, could delete records.
    *
-   * @param overrides the overrides from the topic's znode
+   * @param overrides the topic's stored overrides
    */
   TopicConfig resolve(String topic, Map<String, String> overrides, Settings broker) {
     CacheEntry cached = last;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;

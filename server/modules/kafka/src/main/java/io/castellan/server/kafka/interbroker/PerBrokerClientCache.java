@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;

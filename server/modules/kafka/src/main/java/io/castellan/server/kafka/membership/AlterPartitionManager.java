@@ -9,14 +9,14 @@ import io.castellan.kafka.protocol.message.AlterPartition;
 import io.castellan.kafka.protocol.message.AlterPartition.Request.BrokerState;
 import io.castellan.kafka.protocol.message.AlterPartition.Request.PartitionData;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.ActiveControllerOperations;
+import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
+import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.partition.AlterPartitionResult;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
@@ -27,6 +27,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,12 +36,7 @@ import org.jspecify.annotations.Nullable;
  * called directly. Otherwise one AlterPartition request is in flight at a time and carries all
  * changes queued since the last. Owned by the controller lane.
  */
-final class AlterPartitionManager implements IsrChangeSubmitter {
-  /**
-   * The inter-broker protocol version from which leaders use AlterPartition instead of writing to
-   * ZooKeeper.
-   */
-  static final String MIN_PROTOCOL_VERSION = "2.7-IV2";
+public final class AlterPartitionManager implements IsrChangeSubmitter {
 
   /**
    * When AlterPartition gets no usable response, wait this long before notifying the partition
@@ -51,7 +48,8 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   private static final int FIRST_VERSION_WITH_BROKER_EPOCHS = 3;
 
   private final ControllerClient controllerClient;
-  private final RemoteControllerConnection controller;
+  private final IntSupplier brokerId;
+  private final Supplier<@Nullable BrokerClient> controller;
   private final Lane lane;
   private final Map<TopicPartition, PendingChange> unsent = new LinkedHashMap<>();
   private @Nullable BrokerClient negotiatedClient;
@@ -62,8 +60,18 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   private record PendingChange(
       Uuid topicId, IsrChange change, Consumer<AlterPartitionResult> callback) {}
 
-  AlterPartitionManager(
-      ControllerClient controllerClient, RemoteControllerConnection controller, Lane lane) {
+  /**
+   * Creates the manager.
+   *
+   * @param controller supplies, on the lane, the client for a remote controller, or null if there
+   *     is none
+   */
+  public AlterPartitionManager(
+      ControllerClient controllerClient,
+      IntSupplier brokerId,
+      Supplier<@Nullable BrokerClient> controller,
+      Lane lane) {
+    this.brokerId = brokerId;
     this.controllerClient = controllerClient;
     this.controller = controller;
     this.lane = lane;
@@ -95,7 +103,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
         });
   }
 
-  private void send(@Nullable ActiveControllerOperations controllerApi) {
+  private void send(@Nullable ActiveController controllerApi) {
     if (controllerApi == null) {
       send();
       return;
@@ -113,7 +121,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   private IsrChangeRequest toIsrChangeRequest(TopicPartition topicPartition, IsrChange change) {
     return new IsrChangeRequest(
         topicPartition,
-        controllerClient.brokerId(),
+        brokerId.getAsInt(),
         change.isr(),
         change.brokerEpochs(),
         change.leaderEpoch(),
@@ -123,7 +131,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
   }
 
   private static AlterPartitionResult toResult(IsrChangeResult result) {
-    PartitionStateZnode state = result.state();
+    PartitionState state = result.state();
     if (result.error() == ErrorCode.NONE && state != null) {
       return new AlterPartitionResult.Committed(
           state.leader(),
@@ -153,7 +161,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
       return;
     }
     requestInFlight = true;
-    BrokerClient client = controller.client();
+    BrokerClient client = controller.get();
     if (client == null) {
       finishRequest(new LinkedHashMap<>(unsent));
     } else if (client != negotiatedClient) {
@@ -233,7 +241,7 @@ final class AlterPartitionManager implements IsrChangeSubmitter {
                 .partitions()
                 .add(toPartitionData(partition.partition(), pending.change, apiVersion)));
     return new AlterPartition.Request(
-        controllerClient.brokerId(), controllerClient.brokerEpoch(), List.copyOf(topics.values()));
+        brokerId.getAsInt(), controllerClient.brokerEpoch(), List.copyOf(topics.values()));
   }
 
   private static PartitionData toPartitionData(int partition, IsrChange change, int apiVersion) {

@@ -1,183 +1,95 @@
 package io.castellan.server.kafka.membership;
 
-import static java.util.Objects.requireNonNull;
-
-import io.castellan.server.config.ServerPropertiesParser;
-import io.castellan.server.config.ZooKeeperConnect;
-import io.castellan.server.heap.StateBudget;
-import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
-import io.castellan.server.kafka.controller.BrokerMembershipConfig;
-import io.castellan.server.kafka.controller.ControllerElector;
-import io.castellan.server.kafka.controller.ControllerLifecycle;
-import io.castellan.server.kafka.controller.ControllerStateMachineRunner;
-import io.castellan.server.kafka.controller.ControllerToLocalBrokerChannel;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
-import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
-import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
-import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
-import io.castellan.server.kafka.zk.store.RetryingZkClient;
-import io.castellan.server.kafka.zk.store.UuidGenerator;
-import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.ScheduledTaskHandle;
-import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.kafka.store.AclStore;
+import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.metrics.MetricRegistry;
-import io.castellan.server.zkclient.ZkClient;
-import io.castellan.server.zkclient.ZkClientConnectionConfig;
-import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
-import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkSessionCredentials;
-import io.castellan.server.zkclient.ZkSessionEventListener;
-import io.castellan.zk.protocol.EventType;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * The broker's life cycle in its cluster. It opens the ZooKeeper session, determines the broker and
- * cluster ids, registers the broker (again after a session expires), takes part in controller
- * elections, and performs the controlled shutdown. Owned by the controller lane; public methods may
- * be called from any thread.
+ * The broker's life cycle in its cluster, and its only way to the metadata store. Thread-safe.
  *
- * <p>Call {@link #connect}, {@link #checkClusterSupported}, {@link #resolveIdentity}, {@link #join}
- * and {@link #close} in this order. Request handlers do not use this class, but the {@link
- * MetadataCache}, {@link ZkStores} and {@link ControllerClient} that it creates.
+ * <p>Call {@link #checkClusterSupported}, {@link #resolveIdentity}, {@link #serveControlPlane},
+ * {@link #join}, {@link #awaitMetadata} and {@link #close} in this order. Their futures fail with
+ * {@link BrokerClusterJoinException} if the store cannot be reached in time or rejects the broker.
+ * Request handlers do not use this interface, but the {@link MetadataCache}, {@link MetadataStore}
+ * and {@link ControllerClient} that it provides.
  */
-public final class BrokerLifecycle implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(BrokerLifecycle.class);
-  private static final int REGISTRATION_RETRY_MS = 1000;
-
-  private final BrokerMembershipConfig membershipConfig;
-  private final InterBrokerClientFactory clientFactory;
-  private final Lane lane;
-  private final BrokerZkSessionCredentialsFile sessionFile;
-  private final ZkClient zk;
-  private final RetryingZkClient znodes;
-  private final Scope state = StateBudget.PROCESS.scope();
-  private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
-  private final ControllerClient controllerClient;
-  private final PartitionReplicationStats replicationStats = new PartitionReplicationStats();
-  private final BrokerZkSessionStats sessionStats = new BrokerZkSessionStats();
-  private final CompletableFuture<Void> supported = new CompletableFuture<>();
-  private final CompletableFuture<ClusterAndBrokerId> identified = new CompletableFuture<>();
-  private final CompletableFuture<Void> joined = new CompletableFuture<>();
-  private @Nullable Membership membership;
-  private long sessionId;
-  private boolean closed;
-  private volatile boolean abandonsSession;
-
-  /** The components that are created when the broker joins the cluster. */
-  private record Membership(
-      BrokerZkRegistration registration, ControllerElector elector, DynamicConfigWatcher configs) {}
-
-  private BrokerLifecycle(
-      BrokerMembershipConfig membershipConfig,
-      ZkClientConnectionConfig servers,
-      InterBrokerClientFactory clientFactory,
-      Lane lane,
-      @Nullable Path sessionFile) {
-    this.membershipConfig = membershipConfig;
-    this.clientFactory = clientFactory;
-    this.lane = lane;
-    this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
-    this.metadataCache = new MetadataCache(lane, state, this::onImagePublished);
-    ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
-    // With a KRaft-style config, the ZooKeeper client needs no SASL login, because the controller
-    // listener has already authenticated the connection.
-    boolean kraftStyle = ServerPropertiesParser.isKraftStyle(membershipConfig.config().settings());
-    ZkClientSettings zkSettings =
-        new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
-            .withMaxInFlight(connect.maxInFlight())
-            .withLogin(kraftStyle ? null : ZkClientSaslLoginLoader.find())
-            .withAbandoned(this.sessionFile.read());
-    this.zk =
-        ZkClient.start(servers, zkSettings, lane, sessionStats.wrap(new SessionEventHandler()));
-    this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
-    this.zkStores =
-        new ZkStores(
-            znodes, membershipConfig.format(), lane, state, metadataCache, this::activeController);
-    this.controllerClient =
-        new ControllerClient(
-            membershipConfig, clientFactory, lane, metadataCache, zkStores, this::onControllerDown);
+public interface BrokerLifecycle extends AutoCloseable {
+  /** Chooses the metadata store of a broker. */
+  interface Connector {
+    /**
+     * Starts connecting to the store.
+     *
+     * @param clientFactory creates clients for the controller and for other brokers
+     * @param directory an online log directory, for files that the next run needs
+     * @param resources owns the lanes and event loops that the result needs; the caller adds the
+     *     result itself
+     */
+    BrokerLifecycle connect(
+        BrokerConfig config,
+        InterBrokerClientFactory clientFactory,
+        Path directory,
+        BrokerResources resources);
   }
 
-  /**
-   * Starts the ZooKeeper session.
-   *
-   * @param clientFactory creates clients for other brokers
-   * @param lane the controller lane
-   * @param sessionFile stores the session's ID and password, so that after a kill the next process
-   *     can close the session and register immediately; null to disable. Deleting the file is safe
-   *     and only delays that registration.
-   */
-  public static BrokerLifecycle connect(
-      BrokerMembershipConfig membershipConfig,
-      ZkClientConnectionConfig servers,
-      InterBrokerClientFactory clientFactory,
-      Lane lane,
-      @Nullable Path sessionFile) {
-    BrokerLifecycle lifecycle =
-        new BrokerLifecycle(membershipConfig, servers, clientFactory, lane, sessionFile);
-    lane.execute(lifecycle::startOnLane);
-    return lifecycle;
-  }
+  MetadataCache metadataCache();
+
+  MetadataStore store();
+
+  ControllerClient controllerClient();
+
+  /** Checks that this release can join the cluster, without writing anything. */
+  CompletableFuture<Void> checkClusterSupported();
 
   /**
-   * Checks that this release can join the cluster, without writing anything.
-   *
-   * @return a future that fails with {@link BrokerClusterJoinException} if it cannot, or if there
-   *     is no session within {@code zookeeper.connection.timeout.ms}
-   */
-  public CompletableFuture<Void> checkClusterSupported() {
-    lane.execute(
-        () -> new ClusterSupportCheck(znodes, this::failStart).run(() -> supported.complete(null)));
-    return supported;
-  }
-
-  /**
-   * Creates missing top-level znodes and resolves the cluster ID and broker ID.
+   * Resolves the cluster ID and broker ID.
    *
    * @param storedBrokerId the broker ID in meta.properties
-   * @return a future that fails with {@link BrokerClusterJoinException} if there is no session
-   *     within {@code zookeeper.connection.timeout.ms} or ZooKeeper rejects an operation
    */
-  public CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId) {
-    lane.execute(
-        () ->
-            new KafkaClusterZnodeInitializer(
-                    znodes,
-                    UuidGenerator::next,
-                    membershipConfig.config().identity(),
-                    this::failStart)
-                .run(
-                    storedBrokerId,
-                    (clusterId, id) -> {
-                      metadataCache.onIdentified(clusterId, id);
-                      KafkaZnodeFormatSelector.detect(
-                          znodes,
-                          membershipConfig,
-                          format -> {
-                            zkStores.setFormat(format);
-                            identified.complete(new ClusterAndBrokerId(clusterId, id));
-                          });
-                    }));
-    return identified;
-  }
+  CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId);
 
   /**
-   * Registers the broker, takes part in the controller election, and stays in the cluster until
-   * {@link #close}.
+   * Loads the ACLs for the authorizer.
+   *
+   * @param resources owns any connection that the ACLs need for themselves
+   * @return a future for the store, which then tracks ACL changes
+   */
+  CompletableFuture<? extends AclStore> loadAcls(BrokerResources resources);
+
+  /**
+   * Loads the user configs, which hold the SCRAM credentials, into the metadata cache. Clients may
+   * authenticate before the broker has joined the cluster, and they do not retry if their user is
+   * unknown. After joining, these configs are kept current.
+   */
+  CompletableFuture<Void> loadUserConfigs();
+
+  /**
+   * Registers the handlers of the requests between controller and brokers that arrive on this
+   * broker's listeners.
+   *
+   * @param replicas this broker's replicas
+   * @param partitions the partitions that this broker currently hosts
+   */
+  void serveControlPlane(
+      KafkaApiHandlerRegistry registry,
+      ReplicaStateChangeApplier replicas,
+      HostedPartitionRegistry partitions);
+
+  /**
+   * Registers the broker, and stays in the cluster until {@link #close}.
    *
    * @param replicas this broker's replicas
    * @param endpoints supplies the advertised endpoints. It is called on the controller lane at each
@@ -186,62 +98,36 @@ public final class BrokerLifecycle implements AutoCloseable {
    *     is called whenever {@code endpoints} is.
    * @return a future that completes when a controller is known. If this broker is the controller,
    *     the future also waits until the local replicas have applied their leader and ISR state. It
-   *     fails with {@link BrokerClusterJoinException} if the broker ID is in use.
+   *     fails if the broker ID is in use.
    */
-  public CompletableFuture<Void> join(
+  CompletableFuture<Void> join(
       ReplicaStateChangeApplier replicas,
       Supplier<List<BrokerEndpoint>> endpoints,
-      BooleanSupplier possibleDataLoss) {
-    lane.execute(() -> joinOnLane(replicas, endpoints, possibleDataLoss));
-    return joined;
-  }
+      BooleanSupplier possibleDataLoss);
+
+  /**
+   * Returns a future that completes when the broker has its leader and follower roles and the
+   * cluster metadata, and so can serve clients. Its listeners must be accepting connections.
+   */
+  CompletableFuture<?> awaitMetadata();
 
   /** Rewrites the broker's registration after its content has changed. */
-  public void updateRegistration() {
-    lane.execute(
-        () -> {
-          if (membership != null && !closed) {
-            membership.registration.update();
-          }
-        });
-  }
+  void updateRegistration();
 
-  public MetadataCache metadataCache() {
-    return metadataCache;
-  }
+  /**
+   * Notifies the controller that a log directory has failed (KIP-112) or that failed logs have
+   * recovered. The controller then checks each replica.
+   */
+  void reportLogDirEvent();
 
-  public ZkStores zkStores() {
-    return zkStores;
-  }
-
-  public ControllerClient controllerClient() {
-    return controllerClient;
-  }
+  /** Returns whether the broker is connected to the store. */
+  boolean isConnected();
 
   /** Returns the replication statistics, some of which the controller updates. */
-  public PartitionReplicationStats replicationStats() {
-    return replicationStats;
-  }
+  PartitionReplicationStats replicationStats();
 
-  /** Returns whether the ZooKeeper session is connected. Thread-safe. */
-  public boolean isConnectedToZooKeeper() {
-    return sessionStats.isConnected();
-  }
-
-  /** Declares the metrics of the ZooKeeper session and of the controller's event queue. */
-  public void declareMetrics(MetricRegistry registry) {
-    sessionStats.declareMetrics(registry);
-    registry.histogram(
-        new MBeanNamePrefix("kafka.server", "ZooKeeperClientMetrics")
-            .metric(
-                "ZooKeeperRequestLatencyMs",
-                "Time from submitting a ZooKeeper request until its response, in milliseconds"),
-        zk.latencyMicros());
-    registry.gauge(
-        new MBeanNamePrefix("kafka.controller", "ControllerEventManager")
-            .metric("EventQueueSize", "Tasks that wait for the controller thread"),
-        lane::depth);
-  }
+  /** Declares the metrics of the connection to the store and of the controller's event queue. */
+  void declareMetrics(MetricRegistry registry);
 
   /**
    * Moves partition leadership and the controller role to other brokers before shutdown.
@@ -249,251 +135,12 @@ public final class BrokerLifecycle implements AutoCloseable {
    * @return a future that completes on success or after {@code controlled.shutdown.max.retries}
    *     attempts
    */
-  public CompletableFuture<Void> controlledShutdown() {
-    return joined.isDone() && !joined.isCompletedExceptionally()
-        ? ControlledShutdownRequester.request(
-                membershipConfig, metadataCache, controllerClient, lane)
-            .thenRun(() -> lane.execute(this::resignAsController))
-        : CompletableFuture.completedFuture(null);
-  }
+  CompletableFuture<Void> controlledShutdown();
 
-  private void resignAsController() {
-    if (membership != null && metadataCache.currentImage().brokers().size() > 1) {
-      membership.elector.resignForShutdown();
-    }
-  }
+  /** Makes {@link #close} leave the broker registered until its session expires. */
+  void abandonSessionOnClose();
 
-  /**
-   * Makes {@link #close} leave the ZooKeeper session open, so that the broker stays registered
-   * until the session expires.
-   */
-  public void abandonSessionOnClose() {
-    abandonsSession = true;
-  }
-
-  /** Closes the ZooKeeper session, which removes the registration. Waits at most one second. */
+  /** Ends the broker's session, which removes its registration. */
   @Override
-  public void close() {
-    lane.execute(
-        () -> {
-          closed = true;
-          znodes.close();
-          controllerClient.close();
-        });
-    if (abandonsSession) {
-      zk.abandon();
-    } else if (zk.closeAndConfirm()) {
-      // Delete the saved session ID and password only if ZooKeeper confirmed that the session is
-      // closed. Otherwise keep them, so that the broker can close the old session when it restarts.
-      sessionFile.clear();
-    }
-    state.close();
-  }
-
-  /**
-   * Starts publishing metadata changes. Also sets a timer that fails the startup if no ZooKeeper
-   * session is established within the connection timeout.
-   */
-  private void startOnLane() {
-    lane.onDrained(metadataCache::publishPending);
-    int timeoutMs = membershipConfig.config().zooKeeper().connectionTimeoutMs();
-    ScheduledTaskHandle unused =
-        lane.schedule(
-            timeoutMs,
-            () -> {
-              if (sessionId == 0) {
-                failStart(
-                    "Cannot connect to ZooKeeper at "
-                        + membershipConfig.config().zooKeeper().servers()
-                        + ". Check zookeeper.connect and that ZooKeeper is running (no session"
-                        + " within zookeeper.connection.timeout.ms="
-                        + timeoutMs
-                        + ")");
-              }
-            });
-  }
-
-  private void joinOnLane(
-      ReplicaStateChangeApplier replicas,
-      Supplier<List<BrokerEndpoint>> endpoints,
-      BooleanSupplier possibleDataLoss) {
-    int brokerId = metadataCache.brokerId();
-    KafkaZnodeSchemaVersions format = zkStores.format();
-    BrokerZkRegistration registration =
-        new BrokerZkRegistration(
-            znodes,
-            brokerId,
-            () ->
-                membershipConfig
-                    .registration(
-                        endpoints.get(),
-                        lane.clock().wallClockMs(),
-                        possibleDataLoss.getAsBoolean())
-                    .encode(format),
-            lane,
-            membershipConfig.config().zooKeeper().sessionTimeoutMs());
-    ControllerLifecycle controller =
-        new ControllerLifecycle(
-            membershipConfig,
-            format,
-            znodes,
-            new ControllerToLocalBrokerChannel(
-                brokerId, replicas, metadataCache::currentImage, metadataCache::publish, lane),
-            replicationStats,
-            clientFactory,
-            lane,
-            () -> requireNonNull(membership).elector.onFenced());
-    controllerClient.onJoined(controller);
-    membership =
-        new Membership(
-            registration,
-            new ControllerElector(
-                znodes,
-                brokerId,
-                lane.clock()::wallClockMs,
-                () -> controllerClient.onControllerEpoch(0),
-                controller,
-                this::onUnknownFeature),
-            new DynamicConfigWatcher(
-                znodes,
-                lane.clock()::wallClockMs,
-                metadataCache::currentImage,
-                metadataCache::publish,
-                (topic, config) -> onTopicConfig(replicas, topic, config),
-                controller::onClusterConfigChanged,
-                this::onUnknownFeature));
-    startSession(membership);
-    metadataCache.awaitOnLane(
-        image -> image.controllerId() >= 0,
-        MetadataCache.NO_TIMEOUT_MS,
-        image -> joined.complete(null),
-        () -> {});
-  }
-
-  private void onTopicConfig(
-      ReplicaStateChangeApplier replicas, String topic, Map<String, String> config) {
-    replicas.updateTopicConfig(topic, config);
-    ControllerStateMachineRunner driver = activeController();
-    if (driver != null) {
-      driver.onTopicConfigChanged(topic);
-    }
-  }
-
-  /**
-   * Runs at the start of each ZooKeeper session: watches configs, registers the broker and checks
-   * for a controller.
-   */
-  private void startSession(Membership membership) {
-    membership.configs.start(() -> register(membership));
-  }
-
-  private void register(Membership membership) {
-    membership.registration.register(
-        epoch -> {
-          controllerClient.onRegistered(epoch);
-          membership.elector.checkController();
-        },
-        reason -> onRegistrationFailed(membership, reason));
-  }
-
-  private void onRegistrationFailed(Membership membership, String reason) {
-    if (!joined.isDone()) {
-      failStart(reason);
-    } else if (!closed) {
-      log.error("Broker registration failed, retrying: {}", reason);
-      ScheduledTaskHandle unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
-    }
-  }
-
-  /**
-   * Stops the broker because the cluster has finalized a feature level that this release does not
-   * support, or has begun to migrate to KRaft.
-   */
-  private void onUnknownFeature(String reason) {
-    if (joined.isDone()) {
-      // This exception is deliberately left uncaught: it stops the controller lane, which stops the
-      // broker process.
-      throw new IllegalStateException(reason);
-    }
-    failStart(reason);
-  }
-
-  private void failStart(String reason) {
-    BrokerClusterJoinException failure = new BrokerClusterJoinException(reason);
-    supported.completeExceptionally(failure);
-    identified.completeExceptionally(failure);
-    joined.completeExceptionally(failure);
-  }
-
-  private void onImagePublished(ClusterImage image) {
-    if (membership != null && !closed) {
-      controllerClient
-          .connection()
-          .onImageChanged(image.controllerId() != metadataCache.brokerId());
-    }
-  }
-
-  private @Nullable ControllerStateMachineRunner activeController() {
-    return controllerClient.driver();
-  }
-
-  private void onControllerDown(int controllerId) {
-    if (membership != null && !closed) {
-      membership.elector.evictDeadController(controllerId);
-    }
-  }
-
-  /** Handles ZooKeeper session and watch events on the lane. */
-  private final class SessionEventHandler implements ZkSessionEventListener {
-    @Override
-    public void onConnected(ZkSessionCredentials session) {
-      if (session.sessionId() != sessionId) {
-        sessionFile.write(session);
-      }
-      sessionId = session.sessionId();
-    }
-
-    @Override
-    public void onDisconnected() {
-      log.debug("Disconnected from ZooKeeper session=0x{}", Long.toHexString(sessionId));
-    }
-
-    @Override
-    public void onExpired() {
-      if (closed) {
-        return;
-      }
-      zkStores.onExpired();
-      if (membership != null) {
-        membership.registration.onExpired(sessionId);
-        membership.elector.onExpired();
-        startSession(membership);
-      }
-    }
-
-    @Override
-    public void onAuthFailed() {
-      failStart(
-          "ZooKeeper authentication failed. Check the broker's ZooKeeper client credentials in its"
-              + " JAAS config");
-    }
-
-    @Override
-    public void onEvent(EventType type, String path) {
-      // Pass watch events to the ACL and delegation token stores even before the broker has joined
-      // the cluster. ZooKeeper watches fire only once, so a store that missed an event would never
-      // set its watch again.
-      if (closed || zkStores.onEvent(path) || membership == null) {
-        return;
-      }
-      if (ControllerElector.isElectionPath(path)) {
-        membership.elector.checkController();
-      } else if (!membership.configs.onEvent(path)) {
-        ControllerStateMachineRunner driver = activeController();
-        if (driver != null) {
-          driver.onEvent(type, path);
-        }
-      }
-    }
-  }
+  void close();
 }

@@ -16,8 +16,9 @@ import java.util.function.Predicate;
 
 /**
  * This broker's view of the cluster, published as an immutable {@link ClusterImage}. Changes are
- * collected on the controller lane and published together when its queue is drained. Public methods
- * may be called from any thread, the others only on the controller lane.
+ * collected on the controller lane and published together when its queue is drained. The methods
+ * from {@link #publishNow} on are for the metadata store, which calls them on the controller lane.
+ * The others may be called from any thread.
  */
 public final class MetadataCache {
   /**
@@ -41,7 +42,7 @@ public final class MetadataCache {
    * Creates a metadata cache. Each new cluster image is passed to {@code onPublished} first, and
    * then to the other listeners.
    */
-  MetadataCache(Lane lane, Scope state, Consumer<ClusterImage> onPublished) {
+  public MetadataCache(Lane lane, Scope state, Consumer<ClusterImage> onPublished) {
     this.topicAccount = state.open(StateKind.TOPICS);
     this.configAccount = state.open(StateKind.ACLS);
     this.lane = lane;
@@ -97,17 +98,19 @@ public final class MetadataCache {
     lane.execute(() -> publishNow(update.apply(currentImage()), onPublished));
   }
 
-  void publishNow(ClusterMetadataDelta update, Runnable onPublished) {
+  /** Publishes a change, and those that are pending, before running {@code onPublished}. */
+  public void publishNow(ClusterMetadataDelta update, Runnable onPublished) {
     publish(update);
     publishPending();
     onPublished.run();
   }
 
-  void publish(ClusterMetadataDelta delta) {
+  /** Adds a change to those that {@link #publishPending} publishes. */
+  public void publish(ClusterMetadataDelta delta) {
     pendingDelta.merge(delta);
   }
 
-  void publishPending() {
+  public void publishPending() {
     if (!pendingDelta.isEmpty()) {
       ClusterMetadataDelta delta = pendingDelta;
       pendingDelta = new ClusterMetadataDelta();
@@ -125,12 +128,13 @@ public final class MetadataCache {
   }
 
   /** Publishes pending changes and returns the image. Must be called on the lane. */
-  ClusterImage currentImage() {
+  public ClusterImage currentImage() {
     publishPending();
     return image;
   }
 
-  void awaitOnLane(
+  /** Like {@link #awaitImage}, but checks the condition before it returns. */
+  public void awaitOnLane(
       Predicate<ClusterImage> condition,
       long timeoutMs,
       Consumer<ClusterImage> onSatisfied,
@@ -138,7 +142,7 @@ public final class MetadataCache {
     imageWaiters.await(currentImage(), condition, timeoutMs, onSatisfied, onTimeout);
   }
 
-  void onIdentified(String clusterId, int id) {
+  public void onIdentified(String clusterId, int id) {
     brokerId = id;
     image = ClusterImage.empty(clusterId);
   }

@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.metadata;
 
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 

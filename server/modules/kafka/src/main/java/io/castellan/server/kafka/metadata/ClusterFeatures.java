@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.metadata;
 
-import io.castellan.server.kafka.zk.data.BrokerZnode;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -30,12 +29,12 @@ public final class ClusterFeatures {
   private ClusterFeatures() {}
 
   /**
-   * Returns the range of supported levels of each feature, for this broker's registration znode. As
-   * in Apache Kafka, each range starts at level 1.
+   * Returns the range of supported levels of each feature, for this broker's registration. As in
+   * Apache Kafka, each range starts at level 1.
    */
-  public static Map<String, BrokerZnode.FeatureRange> supportedLevels() {
-    Map<String, BrokerZnode.FeatureRange> levels = new TreeMap<>();
-    MAX_LEVELS.forEach((feature, max) -> levels.put(feature, new BrokerZnode.FeatureRange(1, max)));
+  public static Map<String, FeatureRange> supportedLevels() {
+    Map<String, FeatureRange> levels = new TreeMap<>();
+    MAX_LEVELS.forEach((feature, max) -> levels.put(feature, new FeatureRange(1, max)));
     return levels;
   }
 }

@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.metadata;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;

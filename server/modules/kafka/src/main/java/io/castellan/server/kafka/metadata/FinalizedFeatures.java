@@ -9,7 +9,7 @@ import java.util.Map;
  * @param levels the finalized level of each feature
  */
 public record FinalizedFeatures(long epoch, Map<String, Integer> levels) {
-  /** The placeholder for the finalized features until they have been read from ZooKeeper. */
+  /** The placeholder for the finalized features until they have been read from the store. */
   public static final FinalizedFeatures UNKNOWN = new FinalizedFeatures(-1, Map.of());
 
   public FinalizedFeatures {

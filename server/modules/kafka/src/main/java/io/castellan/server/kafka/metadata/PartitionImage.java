@@ -8,7 +8,7 @@ import java.util.List;
  * @param leader the leader's broker ID, or -1 for none
  * @param leaderEpoch increases with every leader change
  * @param replicas the assigned replicas, preferred leader first
- * @param partitionEpoch the version of the state znode
+ * @param partitionEpoch increases with every change of the leader or ISR
  * @param failedReplicas the replicas that are offline because their log directory failed, although
  *     their broker may be live
  */

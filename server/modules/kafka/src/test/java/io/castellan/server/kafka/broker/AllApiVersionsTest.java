@@ -22,6 +22,7 @@ import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.message.SyncGroup;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
@@ -76,7 +77,8 @@ class AllApiVersionsTest {
     broker =
         KafkaBroker.start(
             config,
-            transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper.address())),
+            ZkBrokerLifecycle.connector(
+                transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper.address()))),
             Clock.SYSTEM,
             (lane, failure) -> laneFailure.set(failure),
             () -> laneFailure.set(new AssertionError("all log directories are offline")));

@@ -5,8 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.TopicConfig;
-import io.castellan.server.kafka.controller.RegisteredBrokerFixture;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
+import io.castellan.server.kafka.zk.store.ZkConfigStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -26,7 +26,7 @@ class DynamicBrokerConfigTest {
   @Test
   void loadsDynamicConfigBeforeLogsAreOpened(@TempDir Path dir) throws Exception {
     try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
-      ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
+      ZkConfigStore entityAdmin = fixture.lifecycle().store().configs();
       write(entityAdmin, "brokers/<default>", Map.of(THREADS, "3", "log.retention.ms", "soon"));
       assertEquals(3, loadRecoveryThreads(fixture, entityAdmin));
       write(entityAdmin, "brokers/0", Map.of(THREADS, "4"));
@@ -42,7 +42,7 @@ class DynamicBrokerConfigTest {
   @Test
   void keepsAllRecordsIfRetentionConfigProviderFileIsMissing(@TempDir Path dir) throws Exception {
     try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
-      ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
+      ZkConfigStore entityAdmin = fixture.lifecycle().store().configs();
       Path file = dir.resolve("values");
       write(
           entityAdmin,
@@ -69,7 +69,7 @@ class DynamicBrokerConfigTest {
   @Test
   void valuesThatAreInvalidTogetherDoNotDropTheOthers(@TempDir Path dir) throws Exception {
     try (RegisteredBrokerFixture fixture = new RegisteredBrokerFixture(dir, Map.of(THREADS, "2"))) {
-      ZkEntityConfigAdmin entityAdmin = fixture.lifecycle().zkStores().entityAdmin();
+      ZkConfigStore entityAdmin = fixture.lifecycle().store().configs();
       write(
           entityAdmin,
           "brokers/<default>",
@@ -91,18 +91,18 @@ class DynamicBrokerConfigTest {
 
   private static long retentionMs(RegisteredBrokerFixture fixture) throws Exception {
     DynamicBrokerConfig settings = new DynamicBrokerConfig(fixture.config().settings(), 0);
-    settings.load(fixture.lifecycle().zkStores().entityAdmin()).get(60, TimeUnit.SECONDS);
+    settings.load(fixture.lifecycle().store().configs()).get(60, TimeUnit.SECONDS);
     return TopicConfig.of(Map.of(), settings.effective()).retentionMs();
   }
 
-  private static int loadRecoveryThreads(
-      RegisteredBrokerFixture fixture, ZkEntityConfigAdmin entityAdmin) throws Exception {
+  private static int loadRecoveryThreads(RegisteredBrokerFixture fixture, ZkConfigStore entityAdmin)
+      throws Exception {
     DynamicBrokerConfig settings = new DynamicBrokerConfig(fixture.config().settings(), 0);
     settings.load(entityAdmin).get(60, TimeUnit.SECONDS);
     return LogSettings.of(settings.effective()).recoveryThreadsPerDir();
   }
 
-  private static void write(ZkEntityConfigAdmin admin, String entity, Map<String, String> settings)
+  private static void write(ZkConfigStore admin, String entity, Map<String, String> settings)
       throws Exception {
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
     admin.read(

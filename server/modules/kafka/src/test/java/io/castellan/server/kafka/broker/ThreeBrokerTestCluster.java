@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
 import io.castellan.server.zkclient.EmbeddedApacheZooKeeper;
@@ -97,7 +98,8 @@ final class ThreeBrokerTestCluster implements AutoCloseable {
     KafkaBroker broker =
         KafkaBroker.start(
             configModifier.apply(BrokerConfig.of(properties)),
-            transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper.address())),
+            ZkBrokerLifecycle.connector(
+                transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper.address()))),
             Clock.SYSTEM,
             (lane, failure) -> laneFailure.set(failure),
             () -> laneFailure.set(new AssertionError("all log directories are offline")));

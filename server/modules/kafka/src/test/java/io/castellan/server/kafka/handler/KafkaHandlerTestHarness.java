@@ -15,7 +15,6 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.broker.KafkaApis;
-import io.castellan.server.kafka.controller.RegisteredBrokerFixture;
 import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.ConnectionCloseHooks;
 import io.castellan.server.kafka.network.KafkaApiHandlerBinding;
@@ -26,6 +25,9 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.store.UnsupportedTopics;
+import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -70,8 +72,10 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
     brokerFixture = fixture;
     KafkaApis apis = new KafkaApis(table, fixture.config(), fixture.lifecycle());
     apis.serveMetadata();
-    apis.serveAdmin(listeners -> {});
-    apis.serveRequestsToController();
+    apis.serveAdmin(listeners -> {}, new UnsupportedTopics());
+    fixture
+        .lifecycle()
+        .serveControlPlane(table, fixture.stateChangeApplier(), new HostedPartitionRegistry());
     return fixture;
   }
 

@@ -40,7 +40,7 @@ public final class ControllerEventSideEffects {
   private final List<TopicImage> removedTopics = new ArrayList<>();
   private final Map<String, Set<Integer>> blockedDeletions = new TreeMap<>();
   private final List<StopReplica> stopReplicas = new ArrayList<>();
-  private final List<ControllerZnodeWrite> writes = new ArrayList<>();
+  private final List<MetadataWrite> writes = new ArrayList<>();
   private final List<NewLeader> newLeaders = new ArrayList<>();
   private final List<TopicPartition> completedWrites = new ArrayList<>();
   private final List<TopicPartition> skippedLeaderCandidates = new ArrayList<>();
@@ -56,7 +56,7 @@ public final class ControllerEventSideEffects {
     stopReplicas.add(stop);
   }
 
-  void write(ControllerZnodeWrite write) {
+  void write(MetadataWrite write) {
     writes.add(write);
   }
 
@@ -160,7 +160,7 @@ public final class ControllerEventSideEffects {
    * Returns the ZooKeeper writes in this batch of controller actions, in the order in which they
    * were added.
    */
-  public List<ControllerZnodeWrite> writes() {
+  public List<MetadataWrite> writes() {
     return writes;
   }
 

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -16,16 +16,16 @@ final class ControllerPartitionState {
   final TopicPartition topicPartition;
 
   /** The replica assignment as stored in ZooKeeper. */
-  TopicZnode.Assignment assignment;
+  ReplicaAssignment assignment;
 
   /** The partition state stored in ZooKeeper, or null if none has been written yet. */
-  @Nullable PartitionStateZnode state;
+  @Nullable PartitionState state;
 
   /** The data version of the state znode. */
   int version;
 
   /** The partition state that is being written to ZooKeeper, or null if no write is in flight. */
-  @Nullable PartitionStateZnode pendingState;
+  @Nullable PartitionState pendingState;
 
   /**
    * Whether the partition state being written was requested by the leader, in which case no
@@ -86,7 +86,7 @@ final class ControllerPartitionState {
    */
   private @Nullable PartitionImage image;
 
-  ControllerPartitionState(TopicPartition topicPartition, TopicZnode.Assignment assignment) {
+  ControllerPartitionState(TopicPartition topicPartition, ReplicaAssignment assignment) {
     this.topicPartition = topicPartition;
     this.assignment = assignment;
   }

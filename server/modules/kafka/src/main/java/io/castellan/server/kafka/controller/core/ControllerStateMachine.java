@@ -3,7 +3,8 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,7 +32,7 @@ public final class ControllerStateMachine {
   public static final int EPOCH_DURING_DELETE = -2;
 
   private final ControllerContext context;
-  private final TopicZnodeWriter topicWriter;
+  private final AssignmentWriter topicWriter;
   private final ReassignmentManager reassignments;
   private final PartitionStateMachine partitionStateMachine;
   private final IsrChangeProcessor isrChanges;
@@ -40,7 +41,7 @@ public final class ControllerStateMachine {
 
   public ControllerStateMachine(ControllerConfig config) {
     this.context = new ControllerContext(config);
-    this.topicWriter = new TopicZnodeWriter(context);
+    this.topicWriter = new AssignmentWriter(context);
     this.reassignments = new ReassignmentManager(context, topicWriter);
     this.partitionStateMachine = new PartitionStateMachine(context, reassignments);
     this.isrChanges = new IsrChangeProcessor(context, partitionStateMachine);
@@ -112,7 +113,7 @@ public final class ControllerStateMachine {
    */
   public ControllerEventSideEffects start(
       Map<Integer, BrokerImage> brokers,
-      Collection<TopicAssignmentAndPartitionStates> snapshots,
+      Collection<StoredTopic> snapshots,
       Set<String> deleteRequests) {
     return process(
         output -> {
@@ -120,7 +121,7 @@ public final class ControllerStateMachine {
           output.delta().setBrokers(context.liveBrokers);
           output.delta().setController(context.config.brokerId());
           snapshots.stream()
-              .map(TopicAssignmentAndPartitionStates::name)
+              .map(StoredTopic::name)
               .filter(name -> context.config.deleteTopicEnabled() && deleteRequests.contains(name))
               .forEach(context.topicsToDelete::add);
           addTopics(snapshots, output);
@@ -170,13 +171,13 @@ public final class ControllerStateMachine {
   }
 
   /** Handles topics that were newly read from ZooKeeper. */
-  public ControllerEventSideEffects onNewTopics(
-      Collection<TopicAssignmentAndPartitionStates> snapshots) {
+  public ControllerEventSideEffects onNewTopics(Collection<StoredTopic> snapshots) {
     return process(output -> addTopics(snapshots, output));
   }
 
   /** Handles a change of a topic's znode, which may add partitions. */
-  public ControllerEventSideEffects onTopicChanged(String name, TopicZnode znode, int version) {
+  public ControllerEventSideEffects onTopicChanged(
+      String name, TopicAssignment stored, int version) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -188,13 +189,13 @@ public final class ControllerStateMachine {
           topic.version = version;
           if (context.topicsToDelete.contains(name)) {
             // A topic marked for deletion cannot grow, so restore its previous assignment.
-            if (!topic.partitions.keySet().containsAll(znode.partitions().keySet())) {
+            if (!topic.partitions.keySet().containsAll(stored.partitions().keySet())) {
               topicWriter.write(topic, output);
             }
             return;
           }
-          topic.id = topic.id == null ? znode.topicId() : topic.id;
-          topic.addPartitions(znode);
+          topic.id = topic.id == null ? stored.topicId() : topic.id;
+          topic.addPartitions(stored);
           topicWriter.writePending(topic, output);
           startTopic(topic, output);
         });
@@ -224,7 +225,7 @@ public final class ControllerStateMachine {
    * Handles topic znodes that were removed externally. The replicas are stopped but keep their
    * logs.
    */
-  public ControllerEventSideEffects onTopicZnodesRemoved(Collection<String> names) {
+  public ControllerEventSideEffects onTopicsRemoved(Collection<String> names) {
     return process(
         output -> {
           for (String name : names) {
@@ -242,7 +243,7 @@ public final class ControllerStateMachine {
                   .forEach(removed -> output.markWriteCompleted(removed.topicPartition));
               if (context.topicsToDelete.contains(name)) {
                 deletions.onTopicDeleted(name);
-                output.write(new ControllerZnodeWrite.RemoveDeleteRequest(name));
+                output.write(new MetadataWrite.RemoveDeleteRequest(name));
               }
             }
           }
@@ -264,10 +265,10 @@ public final class ControllerStateMachine {
     return onTopic(
         name,
         (topic, output) -> {
-          Map<Integer, TopicZnode.Assignment> assigned = topicWriter.onWritten(topic, version);
+          Map<Integer, ReplicaAssignment> assigned = topicWriter.onWritten(topic, version);
           topic.partitions.forEach(
               (partitionIndex, partition) -> {
-                TopicZnode.Assignment assignment = assigned.get(partitionIndex);
+                ReplicaAssignment assignment = assigned.get(partitionIndex);
                 if (assignment != null) {
                   reassignments.onAssignmentWritten(partition, assignment, output);
                 }
@@ -288,7 +289,7 @@ public final class ControllerStateMachine {
    * Handles a topic znode write that exceeded ZooKeeper's size limit. The reassignments in that
    * write are dropped, and {@link #onTopicChanged} retries its other changes.
    */
-  public ControllerEventSideEffects onTopicZnodeTooLarge(String name) {
+  public ControllerEventSideEffects onTopicTooLarge(String name) {
     return onTopic(
         name,
         (topic, output) -> {
@@ -330,8 +331,7 @@ public final class ControllerStateMachine {
    * @param found the state now in ZooKeeper, or null if there is none
    */
   public ControllerEventSideEffects onStateConflict(
-      TopicPartition topicPartition,
-      TopicAssignmentAndPartitionStates.@Nullable VersionedState found) {
+      TopicPartition topicPartition, StoredTopic.@Nullable VersionedState found) {
     return process(
         output ->
             onPartition(
@@ -378,7 +378,7 @@ public final class ControllerStateMachine {
    * change notification.
    */
   public ControllerEventSideEffects onIsrChangeNotification(
-      TopicPartition topicPartition, TopicAssignmentAndPartitionStates.VersionedState stored) {
+      TopicPartition topicPartition, StoredTopic.VersionedState stored) {
     return process(
         output ->
             onPartition(
@@ -537,9 +537,9 @@ public final class ControllerStateMachine {
   }
 
   /** Handles reassignments requested through the {@code /admin/reassign_partitions} znode. */
-  public ControllerEventSideEffects onReassignmentZnode(
+  public ControllerEventSideEffects onReassignmentRequest(
       Map<TopicPartition, List<Integer>> targets) {
-    return process(output -> reassignments.onReassignmentZnode(targets, output));
+    return process(output -> reassignments.onReassignmentRequest(targets, output));
   }
 
   /**
@@ -576,16 +576,15 @@ public final class ControllerStateMachine {
   }
 
   /** Returns the ongoing reassignments. */
-  public Map<TopicPartition, TopicZnode.Assignment> reassignments() {
+  public Map<TopicPartition, ReplicaAssignment> reassignments() {
     return reassignments.ongoing();
   }
 
-  private void addTopics(
-      Collection<TopicAssignmentAndPartitionStates> snapshots, ControllerEventSideEffects output) {
+  private void addTopics(Collection<StoredTopic> snapshots, ControllerEventSideEffects output) {
     Set<Integer> dataLossSuspects = context.withPossibleDataLoss(context.liveBrokers.keySet());
-    for (TopicAssignmentAndPartitionStates snapshot : snapshots) {
+    for (StoredTopic snapshot : snapshots) {
       ControllerTopicState topic =
-          new ControllerTopicState(snapshot.name(), snapshot.znode(), snapshot.version());
+          new ControllerTopicState(snapshot.name(), snapshot.assignment(), snapshot.version());
       if (context.topics.putIfAbsent(topic.name, topic) != null) {
         continue;
       }

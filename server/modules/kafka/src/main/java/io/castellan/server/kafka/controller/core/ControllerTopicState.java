@@ -3,8 +3,9 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.zk.data.TopicZnode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,12 +19,12 @@ final class ControllerTopicState {
   final SortedMap<Integer, ControllerPartitionState> partitions = new TreeMap<>();
 
   /** The replica assignments that are not yet stored in ZooKeeper, by partition. */
-  final SortedMap<Integer, TopicZnode.Assignment> pendingAssignments = new TreeMap<>();
+  final SortedMap<Integer, ReplicaAssignment> pendingAssignments = new TreeMap<>();
 
   /**
    * The replica assignments, by partition, that are currently being written to the topic's znode.
    */
-  Map<Integer, TopicZnode.Assignment> assignmentsInFlight = Map.of();
+  Map<Integer, ReplicaAssignment> assignmentsInFlight = Map.of();
 
   @Nullable Uuid id;
 
@@ -50,16 +51,16 @@ final class ControllerTopicState {
    */
   boolean statesRefused;
 
-  ControllerTopicState(String name, TopicZnode znode, int version) {
+  ControllerTopicState(String name, TopicAssignment stored, int version) {
     this.name = name;
-    this.id = znode.topicId();
+    this.id = stored.topicId();
     this.version = version;
-    addPartitions(znode);
+    addPartitions(stored);
   }
 
   /** Adds the partitions that the topic's znode lists and the controller does not track yet. */
-  void addPartitions(TopicZnode znode) {
-    znode
+  void addPartitions(TopicAssignment stored) {
+    stored
         .partitions()
         .forEach(
             (partitionIndex, assignment) ->
@@ -88,7 +89,7 @@ final class ControllerTopicState {
    * with only the removed replicas.
    */
   boolean hasPendingReplicaRemoval(ControllerPartitionState partition) {
-    TopicZnode.Assignment change = pendingAssignments.get(partition.topicPartition.partition());
+    ReplicaAssignment change = pendingAssignments.get(partition.topicPartition.partition());
     return change != null && !change.replicas().containsAll(partition.assignment.replicas());
   }
 
@@ -96,12 +97,12 @@ final class ControllerTopicState {
    * Returns the content to write to the topic's znode, including any replica assignments and topic
    * ID that are not stored yet.
    */
-  TopicZnode znode() {
-    SortedMap<Integer, TopicZnode.Assignment> assigned = new TreeMap<>();
+  TopicAssignment assignment() {
+    SortedMap<Integer, ReplicaAssignment> assigned = new TreeMap<>();
     partitions.forEach(
         (partitionIndex, partition) -> assigned.put(partitionIndex, partition.assignment));
     assigned.putAll(pendingAssignments);
-    return new TopicZnode(assigned, id == null ? pendingId : id);
+    return new TopicAssignment(assigned, id == null ? pendingId : id);
   }
 
   /** Returns whether any partition of this topic has ever had a leader. */

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -34,7 +34,7 @@ final class IsrChangeProcessor {
   @Nullable IsrChangeResult process(IsrChangeRequest request, ControllerEventSideEffects output) {
     ControllerTopicState topic = context.topics.get(request.topicPartition().topic());
     ControllerPartitionState partition = context.find(request.topicPartition());
-    PartitionStateZnode state = partition == null ? null : partition.state;
+    PartitionState state = partition == null ? null : partition.state;
     if (topic != null && !topic.started) {
       // The controller has not yet assigned the topic its topic ID. Return NOT_CONTROLLER so that
       // the partition leader retries; an Apache Kafka leader would not retry after
@@ -56,8 +56,8 @@ final class IsrChangeProcessor {
       partition.stateUnreadable = false;
       return new IsrChangeResult(ErrorCode.UNKNOWN_SERVER_ERROR, null, -1);
     }
-    PartitionStateZnode proposed =
-        new PartitionStateZnode(
+    PartitionState proposed =
+        new PartitionState(
             context.config.epoch(),
             request.leader(),
             request.leaderEpoch(),
@@ -86,9 +86,9 @@ final class IsrChangeProcessor {
    */
   private @Nullable ErrorCode validate(
       IsrChangeRequest request,
-      PartitionStateZnode proposed,
+      PartitionState proposed,
       ControllerPartitionState partition,
-      PartitionStateZnode state) {
+      PartitionState state) {
     if (request.leaderEpoch() > state.leaderEpoch()
         || request.partitionEpoch() > partition.version) {
       // The request has a newer epoch than this controller knows, so a newer controller must have
@@ -114,8 +114,7 @@ final class IsrChangeProcessor {
     return areEligible(request, partition, state) ? null : ErrorCode.INELIGIBLE_REPLICA;
   }
 
-  private static boolean hasSameLeaderAndIsr(
-      PartitionStateZnode proposed, PartitionStateZnode state) {
+  private static boolean hasSameLeaderAndIsr(PartitionState proposed, PartitionState state) {
     return proposed.leader() == state.leader()
         && new HashSet<>(proposed.isr()).equals(new HashSet<>(state.isr()))
         && proposed.recovering() == state.recovering();
@@ -126,7 +125,7 @@ final class IsrChangeProcessor {
    * epoch. A replica that is joining the ISR must also not be shutting down.
    */
   private boolean areEligible(
-      IsrChangeRequest request, ControllerPartitionState partition, PartitionStateZnode state) {
+      IsrChangeRequest request, ControllerPartitionState partition, PartitionState state) {
     List<Integer> isr = request.isr();
     for (int i = 0; i < isr.size(); i++) {
       int member = isr.get(i);

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,4 +12,4 @@ import org.jspecify.annotations.Nullable;
  * @param partitionEpoch the version of that state
  */
 public record IsrChangeResult(
-    ErrorCode error, @Nullable PartitionStateZnode state, int partitionEpoch) {}
+    ErrorCode error, @Nullable PartitionState state, int partitionEpoch) {}

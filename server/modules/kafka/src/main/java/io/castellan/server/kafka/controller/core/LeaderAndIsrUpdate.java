@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.List;
 
 /**
@@ -19,7 +19,7 @@ import java.util.List;
 public record LeaderAndIsrUpdate(
     TopicPartition topicPartition,
     Uuid topicId,
-    PartitionStateZnode state,
+    PartitionState state,
     int partitionEpoch,
     List<Integer> replicas,
     List<Integer> adding,

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntPredicate;
@@ -27,11 +27,9 @@ record PartitionLeaderElection(
    *
    * @return null if no replica is online
    */
-  @Nullable PartitionStateZnode initialState() {
+  @Nullable PartitionState initialState() {
     List<Integer> isr = preferNotShuttingDown(replicas.stream().filter(online::test).toList());
-    return isr.isEmpty()
-        ? null
-        : new PartitionStateZnode(controllerEpoch, isr.get(0), 0, isr, false);
+    return isr.isEmpty() ? null : new PartitionState(controllerEpoch, isr.get(0), 0, isr, false);
   }
 
   private List<Integer> preferNotShuttingDown(List<Integer> alive) {
@@ -44,7 +42,7 @@ record PartitionLeaderElection(
    * online and not shutting down, one of them is the leader, and there are no eligible leader
    * replicas. A new controller checks every partition, and most take this fast path.
    */
-  boolean isStable(PartitionStateZnode state) {
+  boolean isStable(PartitionState state) {
     List<Integer> isr = state.isr();
     for (int i = 0; i < isr.size(); i++) {
       int id = isr.get(i);
@@ -67,7 +65,7 @@ record PartitionLeaderElection(
    *
    * @return the same instance if nothing changes
    */
-  PartitionStateZnode removeOfflineReplicas(PartitionStateZnode state, boolean unclean) {
+  PartitionState removeOfflineReplicas(PartitionState state, boolean unclean) {
     List<Integer> alive =
         state.isr().stream().filter(id -> replicas.contains(id) && online.test(id)).toList();
     if (alive.isEmpty()) {
@@ -94,8 +92,7 @@ record PartitionLeaderElection(
    * @return the unchanged state if neither the ISR nor the ELR has a replica outside {@code
    *     dataLossSuspects}
    */
-  PartitionStateZnode excludeDataLossSuspects(
-      PartitionStateZnode state, Set<Integer> dataLossSuspects) {
+  PartitionState excludeDataLossSuspects(PartitionState state, Set<Integer> dataLossSuspects) {
     if (state.isr().stream().noneMatch(dataLossSuspects::contains)) {
       return state;
     }
@@ -120,10 +117,7 @@ record PartitionLeaderElection(
    * @param dataLossSuspects the replicas that may have lost records
    */
   List<Integer> eligibleLeaderReplicas(
-      PartitionStateZnode before,
-      PartitionStateZnode next,
-      int minIsr,
-      Set<Integer> dataLossSuspects) {
+      PartitionState before, PartitionState next, int minIsr, Set<Integer> dataLossSuspects) {
     return next.recovering() || next.isr().size() >= Math.min(minIsr, replicas.size())
         ? List.of()
         : replicas.stream()
@@ -133,7 +127,7 @@ record PartitionLeaderElection(
   }
 
   /** Makes the preferred replica the leader if it is in the ISR, online and not shutting down. */
-  PartitionStateZnode electPreferred(PartitionStateZnode state) {
+  PartitionState electPreferred(PartitionState state) {
     int preferred = replicas.get(0);
     return state.isr().contains(preferred)
             && online.test(preferred)
@@ -146,8 +140,8 @@ record PartitionLeaderElection(
    * Returns a copy of the new partition state {@code result} whose leader epoch is one higher than
    * that of the current {@code state}.
    */
-  PartitionStateZnode withNextEpoch(PartitionStateZnode state, PartitionStateZnode result) {
-    return new PartitionStateZnode(
+  PartitionState withNextEpoch(PartitionState state, PartitionState result) {
+    return new PartitionState(
         controllerEpoch,
         result.leader(),
         state.leaderEpoch() + 1,
@@ -166,11 +160,10 @@ record PartitionLeaderElection(
         .orElse(null);
   }
 
-  private PartitionStateZnode withLeaderAndIsr(
-      PartitionStateZnode state, int leader, List<Integer> isr, boolean recovering) {
+  private PartitionState withLeaderAndIsr(
+      PartitionState state, int leader, List<Integer> isr, boolean recovering) {
     return leader == state.leader() && isr.equals(state.isr())
         ? state
-        : new PartitionStateZnode(
-            controllerEpoch, leader, state.leaderEpoch() + 1, isr, recovering);
+        : new PartitionState(controllerEpoch, leader, state.leaderEpoch() + 1, isr, recovering);
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -44,7 +44,7 @@ public final class PartitionLeaderElectionManager {
    * preferred replica is not the leader. An unclean election is needed if there is no leader.
    */
   private static boolean isNeeded(ElectionType type, ControllerPartitionState partition) {
-    PartitionStateZnode state = partition.state;
+    PartitionState state = partition.state;
     return state != null
         && switch (type) {
           case PREFERRED -> state.leader() != partition.assignment.replicas().get(0);

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -39,9 +39,9 @@ final class PartitionStateMachine {
     if (!context.isActive(topic)) {
       return;
     }
-    Map<Integer, PartitionStateZnode> initialStates = new TreeMap<>();
+    Map<Integer, PartitionState> initialStates = new TreeMap<>();
     for (ControllerPartitionState partition : partitions) {
-      PartitionStateZnode desired =
+      PartitionState desired =
           partition.pendingState == null && !topic.hasPendingReplicaRemoval(partition)
               ? desiredState(topic, partition, output)
               : null;
@@ -51,13 +51,12 @@ final class PartitionStateMachine {
           initialStates.put(partition.topicPartition.partition(), desired);
         } else {
           output.write(
-              new ControllerZnodeWrite.SetState(
-                  partition.topicPartition, desired, partition.version));
+              new MetadataWrite.SetState(partition.topicPartition, desired, partition.version));
         }
       }
     }
     if (!initialStates.isEmpty()) {
-      output.write(new ControllerZnodeWrite.CreateStates(topic.name, initialStates));
+      output.write(new MetadataWrite.CreateStates(topic.name, initialStates));
     }
   }
 
@@ -65,11 +64,11 @@ final class PartitionStateMachine {
    * Returns the state that the partition should have, or null if it needs no change or no replica
    * can lead yet.
    */
-  private @Nullable PartitionStateZnode desiredState(
+  private @Nullable PartitionState desiredState(
       ControllerTopicState topic,
       ControllerPartitionState partition,
       ControllerEventSideEffects output) {
-    PartitionStateZnode state = partition.state;
+    PartitionState state = partition.state;
     partition.completingReassignment =
         partition.canCompleteReassignment()
             && !topic.hasPendingAssignment(partition)
@@ -101,15 +100,15 @@ final class PartitionStateMachine {
     int minIsr = context.minIsr(partition);
     // Recompute the eligible leader replicas (ELR) with the current min.insync.replicas. If it was
     // lowered, the leader may have acknowledged records that the ELR members lack.
-    PartitionStateZnode withCurrentElr =
+    PartitionState withCurrentElr =
         state.withEligible(election.eligibleLeaderReplicas(state, state, minIsr, dataLossSuspects));
-    PartitionStateZnode withoutSuspects =
+    PartitionState withoutSuspects =
         election.excludeDataLossSuspects(withCurrentElr, dataLossSuspects);
     if (!withoutSuspects.equals(withCurrentElr)
         && dataLossSuspects.contains(election.removeOfflineReplicas(state, false).leader())) {
       output.addSkippedLeaderCandidate(partition.topicPartition);
     }
-    PartitionStateZnode next =
+    PartitionState next =
         election.removeOfflineReplicas(
             withoutSuspects,
             requestedElection == ElectionType.UNCLEAN
@@ -169,18 +168,17 @@ final class PartitionStateMachine {
    */
   void alterIsr(
       ControllerPartitionState partition,
-      PartitionStateZnode proposed,
+      PartitionState proposed,
       ControllerEventSideEffects output) {
-    PartitionStateZnode before = partition.state == null ? proposed : partition.state;
+    PartitionState before = partition.state == null ? proposed : partition.state;
     int minIsr = context.minIsr(partition);
-    PartitionStateZnode desired =
+    PartitionState desired =
         proposed.withEligible(
             election(partition, partition.assignment.replicas())
                 .eligibleLeaderReplicas(before, proposed, minIsr, partition.dataLossSuspects));
     partition.pendingState = desired;
     partition.changedByLeader = true;
-    output.write(
-        new ControllerZnodeWrite.SetState(partition.topicPartition, desired, partition.version));
+    output.write(new MetadataWrite.SetState(partition.topicPartition, desired, partition.version));
   }
 
   /** Applies a partition's new state after it has been written to ZooKeeper. */
@@ -198,7 +196,7 @@ final class PartitionStateMachine {
    */
   void onConflict(
       ControllerPartitionState partition,
-      TopicAssignmentAndPartitionStates.@Nullable VersionedState found,
+      StoredTopic.@Nullable VersionedState found,
       ControllerEventSideEffects output) {
     if (found == null) {
       recreateState(partition, output);
@@ -220,7 +218,7 @@ final class PartitionStateMachine {
   /** Handles an ISR change that a leader wrote directly to ZooKeeper (before KIP-497). */
   void onIsrChangeNotification(
       ControllerPartitionState partition,
-      TopicAssignmentAndPartitionStates.VersionedState stored,
+      StoredTopic.VersionedState stored,
       ControllerEventSideEffects output) {
     // If the controller is writing this partition's state, ignore the ISR change notification. That
     // write will fail with a version conflict, and the controller then rereads the state.
@@ -240,13 +238,13 @@ final class PartitionStateMachine {
   private void recreateState(
       ControllerPartitionState partition, ControllerEventSideEffects output) {
     ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
-    PartitionStateZnode desired = partition.pendingState;
+    PartitionState desired = partition.pendingState;
     if (desired == null || topic == null || context.topicsToDelete.contains(topic.name)) {
       abortWrite(partition, output);
       return;
     }
     output.write(
-        new ControllerZnodeWrite.CreateStates(
+        new MetadataWrite.CreateStates(
             topic.name, Map.of(partition.topicPartition.partition(), desired)));
   }
 
@@ -266,10 +264,10 @@ final class PartitionStateMachine {
    */
   private void applyStoredState(
       ControllerPartitionState partition,
-      PartitionStateZnode state,
+      PartitionState state,
       int version,
       ControllerEventSideEffects output) {
-    PartitionStateZnode previous = partition.state;
+    PartitionState previous = partition.state;
     final boolean isNew = previous == null;
     final int previousLeader = previous == null ? PartitionImage.NO_LEADER : previous.leader();
     partition.state = state;
@@ -308,7 +306,7 @@ final class PartitionStateMachine {
       boolean isNew,
       int previousLeader,
       ControllerEventSideEffects output) {
-    PartitionStateZnode state = partition.state;
+    PartitionState state = partition.state;
     if (state == null) {
       return;
     }
@@ -338,7 +336,7 @@ final class PartitionStateMachine {
       return;
     }
     for (ControllerPartitionState partition : topic.partitions.values()) {
-      PartitionStateZnode state = partition.state;
+      PartitionState state = partition.state;
       if (state == null) {
         continue;
       }
@@ -363,7 +361,7 @@ final class PartitionStateMachine {
   }
 
   private static LeaderAndIsrUpdate leaderAndIsrUpdate(
-      ControllerTopicState topic, ControllerPartitionState partition, PartitionStateZnode state) {
+      ControllerTopicState topic, ControllerPartitionState partition, PartitionState state) {
     return new LeaderAndIsrUpdate(
         partition.topicPartition,
         topic.idOrZero(),

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode.Assignment;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class ReassignmentManager {
 
   private final ControllerContext context;
-  private final TopicZnodeWriter topicWriter;
+  private final AssignmentWriter topicWriter;
 
   /**
    * The reassignments requested through {@code /admin/reassign_partitions}. That znode is rewritten
@@ -39,7 +39,7 @@ final class ReassignmentManager {
    */
   private final Map<TopicPartition, List<Integer>> znodeReassignments = new LinkedHashMap<>();
 
-  ReassignmentManager(ControllerContext context, TopicZnodeWriter topicWriter) {
+  ReassignmentManager(ControllerContext context, AssignmentWriter topicWriter) {
     this.context = context;
     this.topicWriter = topicWriter;
   }
@@ -58,7 +58,7 @@ final class ReassignmentManager {
       return new ReassignmentError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist.");
     }
-    Assignment latest = latestAssignment(partition);
+    ReplicaAssignment latest = latestAssignment(partition);
     if (target == null) {
       return latest.isBeingReassigned()
           ? checkKeepsIsrMember(partition, originalReplicas(latest))
@@ -98,7 +98,7 @@ final class ReassignmentManager {
       ControllerPartitionState partition, List<Integer> kept) {
     // Also check the ISR of a partition state write that is still in flight, because it may reach
     // ZooKeeper before the new assignment does.
-    for (PartitionStateZnode state : Arrays.asList(partition.state, partition.pendingState)) {
+    for (PartitionState state : Arrays.asList(partition.state, partition.pendingState)) {
       if (state != null
           && !state.isr().isEmpty()
           && state.isr().stream().noneMatch(kept::contains)) {
@@ -124,7 +124,7 @@ final class ReassignmentManager {
       ControllerEventSideEffects output) {
     if (validate(topicPartition, target) == null) {
       if (znodeReassignments.remove(topicPartition) != null) {
-        output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+        output.write(new MetadataWrite.SetReassignments(Map.copyOf(znodeReassignments)));
       }
       start(topicPartition, target, output);
     }
@@ -147,7 +147,7 @@ final class ReassignmentManager {
     all.addAll(originalReplicas);
     topic.pendingAssignments.put(
         topicPartition.partition(),
-        new Assignment(
+        new ReplicaAssignment(
             List.copyOf(all),
             all.stream().filter(id -> !originalReplicas.contains(id)).toList(),
             all.stream().filter(id -> !targetReplicas.contains(id)).toList()));
@@ -158,7 +158,7 @@ final class ReassignmentManager {
    * Starts the reassignments listed in {@code /admin/reassign_partitions}, and removes the invalid
    * ones from that znode.
    */
-  void onReassignmentZnode(
+  void onReassignmentRequest(
       Map<TopicPartition, List<Integer>> targets, ControllerEventSideEffects output) {
     // A reassignment znode without entries must be deleted, because tools cannot submit a
     // reassignment while it exists.
@@ -170,7 +170,7 @@ final class ReassignmentManager {
       ControllerPartitionState partition = context.find(entry.getKey());
       if (validate(entry.getKey(), entry.getValue()) != null
           || (partition != null
-              && latestAssignment(partition).equals(Assignment.of(entry.getValue())))) {
+              && latestAssignment(partition).equals(ReplicaAssignment.of(entry.getValue())))) {
         znodeReassignments.remove(entry.getKey());
         changed = true;
       } else if (partition != null && !partition.targetReplicas().equals(entry.getValue())) {
@@ -178,7 +178,7 @@ final class ReassignmentManager {
       }
     }
     if (changed) {
-      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new MetadataWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
@@ -188,7 +188,7 @@ final class ReassignmentManager {
    */
   void onAssignmentWritten(
       ControllerPartitionState partition,
-      Assignment assignment,
+      ReplicaAssignment assignment,
       ControllerEventSideEffects output) {
     if (!partition.assignment.equals(assignment)) {
       Set<Integer> previousReplicas = partition.allReplicas();
@@ -199,7 +199,7 @@ final class ReassignmentManager {
     }
     if (!assignment.isBeingReassigned()
         && znodeReassignments.remove(partition.topicPartition) != null) {
-      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new MetadataWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
@@ -212,7 +212,7 @@ final class ReassignmentManager {
       znodeChanged |= znodeReassignments.remove(partition.topicPartition) != null;
     }
     if (znodeChanged) {
-      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new MetadataWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
@@ -232,7 +232,7 @@ final class ReassignmentManager {
    * replica assignment. This can happen if a replica fails while a reassignment is being cancelled,
    * if a leader writes the ISR to ZooKeeper directly, or if the assignment is edited manually.
    */
-  boolean needsRemovedIsrMembers(ControllerPartitionState partition, PartitionStateZnode state) {
+  boolean needsRemovedIsrMembers(ControllerPartitionState partition, PartitionState state) {
     List<Integer> replicas = partition.assignment.replicas();
     return !replicas.containsAll(state.isr())
         && state.isr().stream()
@@ -251,7 +251,7 @@ final class ReassignmentManager {
   void restoreIsrMembers(
       ControllerTopicState topic,
       ControllerPartitionState partition,
-      PartitionStateZnode state,
+      PartitionState state,
       ControllerEventSideEffects output) {
     Set<Integer> all = new LinkedHashSet<>(partition.assignment.replicas());
     Set<Integer> removing = new LinkedHashSet<>(partition.assignment.removing());
@@ -262,7 +262,8 @@ final class ReassignmentManager {
     }
     topic.pendingAssignments.put(
         partition.topicPartition.partition(),
-        new Assignment(List.copyOf(all), partition.assignment.adding(), List.copyOf(removing)));
+        new ReplicaAssignment(
+            List.copyOf(all), partition.assignment.adding(), List.copyOf(removing)));
     topicWriter.write(topic, output);
   }
 
@@ -271,9 +272,7 @@ final class ReassignmentManager {
    * stored in ZooKeeper.
    */
   void deleteAbandonedReplicas(
-      ControllerPartitionState partition,
-      PartitionStateZnode state,
-      ControllerEventSideEffects output) {
+      ControllerPartitionState partition, PartitionState state, ControllerEventSideEffects output) {
     if (!partition.needsEpochBump
         && partition.abandonedReplicas.stream().noneMatch(state.isr()::contains)) {
       deleteReplicas(partition, partition.abandonedReplicas, output);
@@ -290,7 +289,7 @@ final class ReassignmentManager {
       ControllerPartitionState partition,
       ControllerEventSideEffects output) {
     List<Integer> removed = partition.assignment.removing();
-    partition.assignment = Assignment.of(partition.targetReplicas());
+    partition.assignment = ReplicaAssignment.of(partition.targetReplicas());
     deleteReplicas(partition, removed, output);
     topic.pendingAssignments.put(partition.topicPartition.partition(), partition.assignment);
     topicWriter.write(topic, output);
@@ -299,7 +298,7 @@ final class ReassignmentManager {
   /** Removes a deleted topic's reassignments from {@code /admin/reassign_partitions}. */
   void onTopicRemoved(String topic, ControllerEventSideEffects output) {
     if (znodeReassignments.keySet().removeIf(partition -> partition.topic().equals(topic))) {
-      output.write(new ControllerZnodeWrite.SetReassignments(Map.copyOf(znodeReassignments)));
+      output.write(new MetadataWrite.SetReassignments(Map.copyOf(znodeReassignments)));
     }
   }
 
@@ -315,8 +314,8 @@ final class ReassignmentManager {
   }
 
   /** Returns all ongoing reassignments. */
-  Map<TopicPartition, Assignment> ongoing() {
-    Map<TopicPartition, Assignment> reassignments = new LinkedHashMap<>();
+  Map<TopicPartition, ReplicaAssignment> ongoing() {
+    Map<TopicPartition, ReplicaAssignment> reassignments = new LinkedHashMap<>();
     for (ControllerTopicState topic : context.topics.values()) {
       for (ControllerPartitionState partition : topic.partitions.values()) {
         if (partition.assignment.isBeingReassigned()) {
@@ -331,7 +330,7 @@ final class ReassignmentManager {
    * Returns the partition's newest replica assignment: the one waiting to be written to ZooKeeper
    * if there is one, otherwise the stored one.
    */
-  private Assignment latestAssignment(ControllerPartitionState partition) {
+  private ReplicaAssignment latestAssignment(ControllerPartitionState partition) {
     ControllerTopicState topic = context.topics.get(partition.topicPartition.topic());
     return topic == null
         ? partition.assignment
@@ -346,7 +345,7 @@ final class ReassignmentManager {
   }
 
   /** Returns the replicas without those that an ongoing reassignment is adding. */
-  private static List<Integer> originalReplicas(Assignment assignment) {
+  private static List<Integer> originalReplicas(ReplicaAssignment assignment) {
     List<Integer> originalReplicas = new ArrayList<>(assignment.replicas());
     originalReplicas.removeAll(assignment.adding());
     return originalReplicas;

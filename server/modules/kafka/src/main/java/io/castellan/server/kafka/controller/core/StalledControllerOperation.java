@@ -2,7 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -72,7 +72,7 @@ public record StalledControllerOperation(
     if (partition.pendingState != null) {
       return null;
     }
-    PartitionStateZnode state = partition.state;
+    PartitionState state = partition.state;
     if (state == null || state.leader() == PartitionImage.NO_LEADER) {
       List<Integer> candidates =
           state == null || state.isr().isEmpty() ? partition.assignment.replicas() : state.isr();

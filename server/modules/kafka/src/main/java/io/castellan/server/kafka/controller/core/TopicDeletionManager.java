@@ -31,7 +31,7 @@ final class TopicDeletionManager {
   void onDeleteRequests(Collection<String> names, ControllerEventSideEffects output) {
     for (String name : names) {
       if (!context.config.deleteTopicEnabled() || !context.topics.containsKey(name)) {
-        output.write(new ControllerZnodeWrite.RemoveDeleteRequest(name));
+        output.write(new MetadataWrite.RemoveDeleteRequest(name));
       } else if (context.topicsToDelete.add(name)) {
         tryDelete(name, output);
       }
@@ -66,7 +66,7 @@ final class TopicDeletionManager {
     if (!offlineBrokers.isEmpty()) {
       output.addBlockedDeletion(name, offlineBrokers);
     }
-    maybeDeleteZnodes(name, output);
+    maybeDeleteMetadata(name, output);
   }
 
   /**
@@ -147,17 +147,16 @@ final class TopicDeletionManager {
         && stops.remove(
             new StopReplica(
                 replica, topicPartition, ControllerStateMachine.EPOCH_DURING_DELETE, true))) {
-      maybeDeleteZnodes(topicPartition.topic(), output);
+      maybeDeleteMetadata(topicPartition.topic(), output);
     }
   }
 
-  private void maybeDeleteZnodes(String name, ControllerEventSideEffects output) {
+  private void maybeDeleteMetadata(String name, ControllerEventSideEffects output) {
     ControllerTopicState topic = context.topics.get(name);
     Set<StopReplica> stops = pendingReplicaDeletions.get(name);
     if (topic != null && stops != null && stops.isEmpty()) {
       pendingReplicaDeletions.remove(name);
-      output.write(
-          new ControllerZnodeWrite.DeleteTopic(name, Set.copyOf(topic.partitions.keySet())));
+      output.write(new MetadataWrite.DeleteTopic(name, Set.copyOf(topic.partitions.keySet())));
     }
   }
 

@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Response.ReassignableTopicResponse;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.ActiveControllerOperations;
+import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.ReassignmentError;
 import io.castellan.server.kafka.handler.RequestPartitionDeduplicator;
 import io.castellan.server.kafka.membership.ControllerClient;
@@ -91,7 +91,7 @@ public final class AlterPartitionReassignmentsHandler
   }
 
   private static ReassignableTopicResponse reassignTopic(
-      ActiveControllerOperations controller,
+      ActiveController controller,
       AlterPartitionReassignments.Request request,
       ReassignableTopic topic,
       List<TopicPartition> started) {
@@ -118,7 +118,7 @@ public final class AlterPartitionReassignmentsHandler
    * too large to write to ZooKeeper.
    */
   private static ReassignableTopicResponse withWriteErrors(
-      ActiveControllerOperations controller, ReassignableTopicResponse topic) {
+      ActiveController controller, ReassignableTopicResponse topic) {
     return new ReassignableTopicResponse(
         topic.name(),
         topic.partitions().stream()
@@ -144,7 +144,7 @@ public final class AlterPartitionReassignmentsHandler
   }
 
   private static @Nullable ReassignmentError validate(
-      ActiveControllerOperations controller,
+      ActiveController controller,
       TopicPartition partition,
       @Nullable List<Integer> target,
       boolean allowReplicationFactorChange) {

@@ -7,16 +7,16 @@ import io.castellan.kafka.protocol.message.CreatePartitions.Response.TopicResult
 import io.castellan.server.kafka.admin.CreatePartitionsValidator;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.store.TopicStore;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,11 +37,11 @@ public final class CreatePartitionsHandler
   private static final int FIRST_WITH_QUOTA_ERROR = 3;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final TopicStore topicStore;
 
-  public CreatePartitionsHandler(MetadataCache metadataCache, ZkStores zkStores) {
+  public CreatePartitionsHandler(MetadataCache metadataCache, TopicStore topicStore) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.topicStore = topicStore;
   }
 
   @Override
@@ -59,7 +59,7 @@ public final class CreatePartitionsHandler
     OrderedAsyncResultCollector<TopicResult> outcomes =
         new OrderedAsyncResultCollector<>(
             distinct.size(), results -> responder.send(new CreatePartitions.Response(0, results)));
-    AdminRequestZkWriteLimiter limiter = new AdminRequestZkWriteLimiter();
+    AdminWriteLimiter limiter = new AdminWriteLimiter();
     int slot = 0;
     for (CreatePartitions.Request.Topic topic : distinct.values()) {
       int resultIndex = slot++;
@@ -85,7 +85,7 @@ public final class CreatePartitionsHandler
       CreatePartitions.Request request,
       ClusterImage image,
       RequestContext context,
-      AdminRequestZkWriteLimiter limiter,
+      AdminWriteLimiter limiter,
       Consumer<KafkaAdminApiError> done) {
     SortedMap<Integer, List<Integer>> added;
     try {
@@ -111,24 +111,21 @@ public final class CreatePartitionsHandler
       done.accept(new KafkaAdminApiError(ErrorCode.NONE, null));
       return;
     }
-    zkStores
-        .topicAdmin()
-        .addPartitions(
-            topic.name(),
-            added,
-            error -> {
-              if (error != ErrorCode.NONE) {
-                done.accept(new KafkaAdminApiError(error, message(error, topic.name())));
-                return;
-              }
-              metadataCache.awaitImage(
-                  current ->
-                      CreatePartitionsValidator.allHaveLeaders(
-                          current, topic.name(), added.keySet()),
-                  request.timeoutMs(),
-                  current -> done.accept(new KafkaAdminApiError(ErrorCode.NONE, null)),
-                  () -> done.accept(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
-            });
+    topicStore.addPartitions(
+        topic.name(),
+        added,
+        error -> {
+          if (error != ErrorCode.NONE) {
+            done.accept(new KafkaAdminApiError(error, message(error, topic.name())));
+            return;
+          }
+          metadataCache.awaitImage(
+              current ->
+                  CreatePartitionsValidator.allHaveLeaders(current, topic.name(), added.keySet()),
+              request.timeoutMs(),
+              current -> done.accept(new KafkaAdminApiError(ErrorCode.NONE, null)),
+              () -> done.accept(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
+        });
   }
 
   private static @Nullable String message(ErrorCode error, String topic) {

@@ -13,12 +13,11 @@ import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -26,6 +25,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.store.TopicStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -50,12 +50,13 @@ public final class CreateTopicsHandler
   private static final int FIRST_WITH_QUOTA_ERROR = 6;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final TopicStore topicStore;
   private final BrokerConfig config;
 
-  public CreateTopicsHandler(MetadataCache metadataCache, ZkStores zkStores, BrokerConfig config) {
+  public CreateTopicsHandler(
+      MetadataCache metadataCache, TopicStore topicStore, BrokerConfig config) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.topicStore = topicStore;
     this.config = config;
   }
 
@@ -81,8 +82,8 @@ public final class CreateTopicsHandler
         distinct.add(topic);
       }
     }
-    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(distinct.size());
-    AdminRequestZkWriteLimiter limiter = new AdminRequestZkWriteLimiter();
+    KafkaAdminApiError limitError = AdminWriteLimiter.checkResources(distinct.size());
+    AdminWriteLimiter limiter = new AdminWriteLimiter();
     ClusterImage image = metadataCache.image();
     OrderedAsyncResultCollector<CreatableTopicResult> outcomes =
         new OrderedAsyncResultCollector<>(
@@ -174,38 +175,35 @@ public final class CreateTopicsHandler
       return;
     }
     String name = validated.name();
-    zkStores
-        .topicAdmin()
-        .createTopic(
-            name,
-            validated.replicas(),
-            validated.config(),
-            error -> {
-              if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
-                done.accept(
-                    errorResult(
-                        name,
-                        new KafkaAdminApiError(error, "Topic '" + name + "' already exists.")));
-              } else if (error != ErrorCode.NONE) {
-                done.accept(errorResult(name, KafkaAdminApiError.of(error)));
-              } else {
-                metadataCache.awaitImage(
-                    current ->
-                        CreatePartitionsValidator.allHaveLeaders(
-                            current, name, validated.replicas().keySet()),
-                    request.timeoutMs(),
-                    current ->
-                        done.accept(
-                            createdResult(validated, layers, id(current, name), ErrorCode.NONE)),
-                    () ->
-                        done.accept(
-                            createdResult(
-                                validated,
-                                layers,
-                                id(metadataCache.image(), name),
-                                ErrorCode.REQUEST_TIMED_OUT)));
-              }
-            });
+    topicStore.createTopic(
+        name,
+        validated.replicas(),
+        validated.config(),
+        error -> {
+          if (error == ErrorCode.TOPIC_ALREADY_EXISTS) {
+            done.accept(
+                errorResult(
+                    name, new KafkaAdminApiError(error, "Topic '" + name + "' already exists.")));
+          } else if (error != ErrorCode.NONE) {
+            done.accept(errorResult(name, KafkaAdminApiError.of(error)));
+          } else {
+            metadataCache.awaitImage(
+                current ->
+                    CreatePartitionsValidator.allHaveLeaders(
+                        current, name, validated.replicas().keySet()),
+                request.timeoutMs(),
+                current ->
+                    done.accept(
+                        createdResult(validated, layers, id(current, name), ErrorCode.NONE)),
+                () ->
+                    done.accept(
+                        createdResult(
+                            validated,
+                            layers,
+                            id(metadataCache.image(), name),
+                            ErrorCode.REQUEST_TIMED_OUT)));
+          }
+        });
   }
 
   private static Uuid id(ClusterImage image, String topic) {

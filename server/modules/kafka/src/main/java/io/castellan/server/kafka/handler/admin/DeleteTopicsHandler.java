@@ -9,14 +9,13 @@ import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
-import io.castellan.server.kafka.membership.ZkTopicAdmin;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.store.TopicStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -40,7 +39,7 @@ public final class DeleteTopicsHandler
   private static final int FIRST_WITH_QUOTA_ERROR = 5;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final TopicStore topicStore;
   private final boolean deletionEnabled;
 
   /**
@@ -49,9 +48,9 @@ public final class DeleteTopicsHandler
    * @param deletionEnabled the value of {@code delete.topic.enable}
    */
   public DeleteTopicsHandler(
-      MetadataCache metadataCache, ZkStores zkStores, boolean deletionEnabled) {
+      MetadataCache metadataCache, TopicStore topicStore, boolean deletionEnabled) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.topicStore = topicStore;
     this.deletionEnabled = deletionEnabled;
   }
 
@@ -163,8 +162,7 @@ public final class DeleteTopicsHandler
 
   private void requestDeletion(
       TopicImage topic, int timeoutMs, Consumer<DeletableTopicResult> done) {
-    ZkTopicAdmin admin = zkStores.topicAdmin();
-    admin.requestDeletion(
+    topicStore.requestDeletion(
         topic.name(),
         error -> {
           if (error != ErrorCode.NONE) {
@@ -175,8 +173,8 @@ public final class DeleteTopicsHandler
           metadataCache.awaitImage(
               current ->
                   isDeleted(current, topic)
-                      && (!admin.isMarkedForDeletion(topic.name())
-                          || admin.isDeletionBlocked(topic.name())),
+                      && (!topicStore.isMarkedForDeletion(topic.name())
+                          || topicStore.isDeletionBlocked(topic.name())),
               timeoutMs,
               current -> done.accept(toResult(topic.name(), topic.id(), ErrorCode.NONE, null)),
               () ->

@@ -6,11 +6,11 @@ import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.O
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingTopicReassignment;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.zk.data.TopicZnode;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -60,7 +60,7 @@ public final class ListPartitionReassignmentsHandler
 
   private static List<OngoingTopicReassignment> toOngoingReassignments(
       ListPartitionReassignments.Request request,
-      Map<TopicPartition, TopicZnode.Assignment> reassignments) {
+      Map<TopicPartition, ReplicaAssignment> reassignments) {
     Map<String, List<OngoingPartitionReassignment>> topics = new TreeMap<>();
     Set<TopicPartition> requested = requestedPartitions(request);
     reassignments.forEach(

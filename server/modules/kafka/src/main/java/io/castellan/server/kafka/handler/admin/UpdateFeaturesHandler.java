@@ -8,14 +8,14 @@ import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.metadata.FeatureRange;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.store.FeatureStore;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -36,11 +36,11 @@ public final class UpdateFeaturesHandler
   private static final int DOWNGRADE = 2;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final FeatureStore featureStore;
 
-  public UpdateFeaturesHandler(MetadataCache metadataCache, ZkStores zkStores) {
+  public UpdateFeaturesHandler(MetadataCache metadataCache, FeatureStore featureStore) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.featureStore = featureStore;
   }
 
   @Override
@@ -59,24 +59,22 @@ public final class UpdateFeaturesHandler
               new KafkaAdminApiError(
                   ErrorCode.INVALID_REQUEST, "Feature versioning system is disabled.")));
     } else {
-      zkStores
-          .featureAdmin()
-          .readSupportedFeatures(
-              brokers -> {
-                if (brokers == null) {
-                  responder.send(
-                      errorResponse(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
-                } else {
-                  update(request, context.version(), brokers, responder);
-                }
-              });
+      featureStore.readSupportedFeatures(
+          brokers -> {
+            if (brokers == null) {
+              responder.send(
+                  errorResponse(new KafkaAdminApiError(ErrorCode.REQUEST_TIMED_OUT, null)));
+            } else {
+              update(request, context.version(), brokers, responder);
+            }
+          });
     }
   }
 
   private void update(
       UpdateFeatures.Request request,
       int version,
-      List<Map<String, BrokerZnode.FeatureRange>> brokers,
+      List<Map<String, FeatureRange>> brokers,
       KafkaRequestResponder<UpdateFeatures.Response> responder) {
     FinalizedFeatures before = metadataCache.image().features();
     Map<String, Integer> after = new TreeMap<>(before.levels());
@@ -95,21 +93,19 @@ public final class UpdateFeaturesHandler
     } else if (request.validateOnly() || after.equals(before.levels())) {
       responder.send(new UpdateFeatures.Response(0, ErrorCode.NONE.code(), null, results));
     } else {
-      zkStores
-          .featureAdmin()
-          .set(
-              before,
-              after,
-              error ->
-                  responder.send(
-                      new UpdateFeatures.Response(
-                          0,
-                          error.code(),
-                          error == ErrorCode.NONE
-                              ? null
-                              : "Failed to write the finalized features to ZooKeeper. Retry the"
-                                  + " request.",
-                          error == ErrorCode.NONE ? results : List.of())));
+      featureStore.set(
+          before,
+          after,
+          error ->
+              responder.send(
+                  new UpdateFeatures.Response(
+                      0,
+                      error.code(),
+                      error == ErrorCode.NONE
+                          ? null
+                          : "Failed to write the finalized features to ZooKeeper. Retry the"
+                              + " request.",
+                      error == ErrorCode.NONE ? results : List.of())));
     }
   }
 
@@ -124,7 +120,7 @@ public final class UpdateFeaturesHandler
   private static KafkaAdminApiError apply(
       FinalizedFeatureUpdate change,
       Map<String, Integer> levels,
-      List<Map<String, BrokerZnode.FeatureRange>> brokers) {
+      List<Map<String, FeatureRange>> brokers) {
     try {
       change.validate(levels.get(change.feature()), brokers);
     } catch (InvalidAdminRequestException e) {

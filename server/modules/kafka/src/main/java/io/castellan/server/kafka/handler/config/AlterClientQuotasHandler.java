@@ -10,16 +10,16 @@ import io.castellan.server.kafka.admin.ClientQuotaValidator;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.QuotaConfigPaths;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -44,11 +44,11 @@ import org.jspecify.annotations.Nullable;
 public final class AlterClientQuotasHandler
     implements KafkaApiHandler<Request, AlterClientQuotas.Response> {
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final ConfigStore configStore;
 
-  public AlterClientQuotasHandler(MetadataCache metadataCache, ZkStores zkStores) {
+  public AlterClientQuotasHandler(MetadataCache metadataCache, ConfigStore configStore) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.configStore = configStore;
   }
 
   @Override
@@ -57,7 +57,7 @@ public final class AlterClientQuotasHandler
       Request request,
       KafkaRequestResponder<AlterClientQuotas.Response> responder) {
     List<Request.EntryData> entries = mergeByEntity(request.entries());
-    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(entries.size());
+    KafkaAdminApiError limitError = AdminWriteLimiter.checkResources(entries.size());
     OrderedAsyncResultCollector<EntryData> outcomes =
         new OrderedAsyncResultCollector<>(
             entries.size(), all -> responder.send(new AlterClientQuotas.Response(0, all)));
@@ -128,7 +128,7 @@ public final class AlterClientQuotasHandler
     Map<String, @Nullable Double> changes = new TreeMap<>();
     entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
     EntityConfigUpdater updater =
-        new EntityConfigUpdater(metadataCache, zkStores, QuotaConfigPaths.pathOf(entity));
+        new EntityConfigUpdater(metadataCache, configStore, QuotaConfigPaths.pathOf(entity));
     Runnable apply =
         () ->
             updater.apply(

@@ -6,14 +6,15 @@ import io.castellan.kafka.protocol.message.AlterConfigs.Response.ResourceRespons
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -32,16 +33,19 @@ public final class AlterConfigsHandler
   /**
    * Creates the handler.
    *
-   * @param zkStores writes the configs
+   * @param configStore writes the configs
    * @param config provides the defaults that topics inherit
    * @param listenerValidator validates listener changes
    */
   public AlterConfigsHandler(
       MetadataCache metadataCache,
-      ZkStores zkStores,
+      ConfigStore configStore,
+      UnsupportedTopics unsupported,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.processor = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
+    this.processor =
+        new AlterConfigsProcessor(
+            metadataCache, configStore, unsupported, config, listenerValidator);
   }
 
   @Override
@@ -68,8 +72,7 @@ public final class AlterConfigsHandler
                       error.message(),
                       resource.resourceType(),
                       resource.resourceName()));
-      KafkaAdminApiError rejection =
-          AdminRequestZkWriteLimiter.checkConfigResource(deduplicator, i);
+      KafkaAdminApiError rejection = AdminWriteLimiter.checkConfigResource(deduplicator, i);
       if (rejection != null) {
         done.accept(rejection);
         continue;

@@ -16,9 +16,10 @@ import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -39,20 +40,23 @@ import java.util.function.Predicate;
  */
 final class AlterConfigsProcessor {
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final ConfigStore configStore;
+  private final UnsupportedTopics unsupported;
   private final BrokerConfig config;
-  private final GroupAndClientMetricsConfigAlterer entityAlterer;
+  private final EntityConfigAlterer entityAlterer;
   private final DynamicConfigPasswordCipher passwords;
   private final ListenerConfigValidator listenerValidator;
 
   AlterConfigsProcessor(
       MetadataCache metadataCache,
-      ZkStores zkStores,
+      ConfigStore configStore,
+      UnsupportedTopics unsupported,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.entityAlterer = new GroupAndClientMetricsConfigAlterer(metadataCache, zkStores, config);
+    this.entityAlterer = new EntityConfigAlterer(metadataCache, configStore, config);
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.configStore = configStore;
+    this.unsupported = unsupported;
     this.config = config;
     this.passwords = DynamicConfigPasswordCipher.of(config.settings());
     this.listenerValidator = listenerValidator;
@@ -94,7 +98,7 @@ final class AlterConfigsProcessor {
     Target target;
     try {
       ConfigResourceAuthorizer.check(context, KafkaAclOperation.ALTER_CONFIGS, type, name);
-      if (GroupAndClientMetricsConfigAlterer.supports(type)) {
+      if (EntityConfigAlterer.supports(type)) {
         entityAlterer.alter(type, name, validateOnly, change, done);
         return;
       }
@@ -107,7 +111,7 @@ final class AlterConfigsProcessor {
     // background thread.
     Executor executor =
         target.format == StorageFormat.ENCRYPTED ? BlockingTaskThreadPools.cpu() : Runnable::run;
-    new EntityConfigUpdater(metadataCache, zkStores, target.entity, executor)
+    new EntityConfigUpdater(metadataCache, configStore, target.entity, executor)
         .apply(stored -> applyChange(target, stored, change), validateOnly, done);
   }
 
@@ -143,8 +147,7 @@ final class AlterConfigsProcessor {
           "topics/" + name,
           (before, after) -> {
             TopicConfigValidator.validateAltered(name, after, layers().effective());
-            TopicConfigValidator.validateTiering(
-                before, after, zkStores.unsupportedTopics().isTiered(name, before));
+            TopicConfigValidator.validateTiering(before, after, unsupported.isTiered(name, before));
           },
           StorageFormat.PLAIN);
     }

@@ -6,7 +6,7 @@ import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 
 /** The wire codes of the config resource types, and helpers shared by the config handlers. */
 public final class ConfigResourceTypes {

@@ -4,10 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.store.ConfigStore;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -20,8 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Updates the config of one entity (topic, broker, user, client, IP address, group or client
- * metrics subscription) in ZooKeeper with a read-modify-write, and retries after a concurrent
- * modification.
+ * metrics subscription) with a read-modify-write, and retries after a concurrent modification.
  */
 public final class EntityConfigUpdater {
   private static final Logger log = LoggerFactory.getLogger(EntityConfigUpdater.class);
@@ -33,7 +31,7 @@ public final class EntityConfigUpdater {
   private static final KafkaAdminApiError SUCCESS = new KafkaAdminApiError(ErrorCode.NONE, null);
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final ConfigStore configStore;
   private final String path;
   private final Executor executor;
 
@@ -53,8 +51,8 @@ public final class EntityConfigUpdater {
    *
    * @param path the entity's path under {@code /config}
    */
-  public EntityConfigUpdater(MetadataCache metadataCache, ZkStores zkStores, String path) {
-    this(metadataCache, zkStores, path, Runnable::run);
+  public EntityConfigUpdater(MetadataCache metadataCache, ConfigStore configStore, String path) {
+    this(metadataCache, configStore, path, Runnable::run);
   }
 
   /**
@@ -63,9 +61,9 @@ public final class EntityConfigUpdater {
    * @param executor runs the computation of the new config
    */
   EntityConfigUpdater(
-      MetadataCache metadataCache, ZkStores zkStores, String path, Executor executor) {
+      MetadataCache metadataCache, ConfigStore configStore, String path, Executor executor) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.configStore = configStore;
     this.path = path;
     this.executor = executor;
   }
@@ -82,22 +80,20 @@ public final class EntityConfigUpdater {
               "The names . and .. cannot have a config, because they are not valid znode names."));
       return;
     }
-    zkStores
-        .entityAdmin()
-        .read(
-            path,
-            (error, stored) -> {
-              if (error == ErrorCode.NONE) {
-                executor.execute(() -> apply(change, stored, validateOnly, done));
-              } else {
-                done.accept(KafkaAdminApiError.of(error));
-              }
-            });
+    configStore.read(
+        path,
+        (error, stored) -> {
+          if (error == ErrorCode.NONE) {
+            executor.execute(() -> apply(change, stored, validateOnly, done));
+          } else {
+            done.accept(KafkaAdminApiError.of(error));
+          }
+        });
   }
 
   private void apply(
       Change change,
-      ZkEntityConfigAdmin.VersionedConfig stored,
+      ConfigStore.VersionedConfig stored,
       boolean validateOnly,
       Consumer<KafkaAdminApiError> done) {
     Map<String, String> after;
@@ -119,24 +115,22 @@ public final class EntityConfigUpdater {
       done.accept(SUCCESS);
       return;
     }
-    zkStores
-        .entityAdmin()
-        .replace(
-            path,
-            stored,
-            after,
-            () -> apply(change, validateOnly, done),
-            error -> {
-              if (error == ErrorCode.NONE) {
-                metadataCache.awaitImage(
-                    current -> reflectsChange(configInImage(current), stored.config(), after),
-                    VISIBLE_WITHIN_MS,
-                    current -> done.accept(SUCCESS),
-                    () -> done.accept(SUCCESS));
-              } else {
-                done.accept(KafkaAdminApiError.of(error));
-              }
-            });
+    configStore.replace(
+        path,
+        stored,
+        after,
+        () -> apply(change, validateOnly, done),
+        error -> {
+          if (error == ErrorCode.NONE) {
+            metadataCache.awaitImage(
+                current -> reflectsChange(configInImage(current), stored.config(), after),
+                VISIBLE_WITHIN_MS,
+                current -> done.accept(SUCCESS),
+                () -> done.accept(SUCCESS));
+          } else {
+            done.accept(KafkaAdminApiError.of(error));
+          }
+        });
   }
 
   /**

@@ -8,15 +8,16 @@ import io.castellan.server.config.ConfigTable;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.store.UnsupportedTopics;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,16 +38,19 @@ public final class IncrementalAlterConfigsHandler
   /**
    * Creates the handler.
    *
-   * @param zkStores writes the configs
+   * @param configStore writes the configs
    * @param config provides the defaults that topics inherit
    * @param listenerValidator validates listener changes
    */
   public IncrementalAlterConfigsHandler(
       MetadataCache metadataCache,
-      ZkStores zkStores,
+      ConfigStore configStore,
+      UnsupportedTopics unsupported,
       BrokerConfig config,
       ListenerConfigValidator listenerValidator) {
-    this.processor = new AlterConfigsProcessor(metadataCache, zkStores, config, listenerValidator);
+    this.processor =
+        new AlterConfigsProcessor(
+            metadataCache, configStore, unsupported, config, listenerValidator);
     this.brokerId = metadataCache::brokerId;
   }
 
@@ -65,8 +69,7 @@ public final class IncrementalAlterConfigsHandler
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;
       IncrementalAlterConfigs.Request.AlterConfigsResource resource = resources.get(i);
-      KafkaAdminApiError rejection =
-          AdminRequestZkWriteLimiter.checkConfigResource(deduplicator, i);
+      KafkaAdminApiError rejection = AdminWriteLimiter.checkConfigResource(deduplicator, i);
       if (rejection != null) {
         outcomes.set(slot, toResult(resource, rejection));
         continue;

@@ -3,7 +3,6 @@ package io.castellan.server.kafka.handler.controller;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.membership.ControllerClient;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -18,11 +17,9 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
  */
 public final class AllocateProducerIdsHandler
     implements KafkaApiHandler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
-  private final ZkStores zkStores;
   private final ControllerClient controllerClient;
 
-  public AllocateProducerIdsHandler(ZkStores zkStores, ControllerClient controllerClient) {
-    this.zkStores = zkStores;
+  public AllocateProducerIdsHandler(ControllerClient controllerClient) {
     this.controllerClient = controllerClient;
   }
 
@@ -42,7 +39,7 @@ public final class AllocateProducerIdsHandler
           } else if (!controller.isBrokerEpochCurrent(request.brokerId(), request.brokerEpoch())) {
             responder.send(errorResponse(ErrorCode.STALE_BROKER_EPOCH));
           } else {
-            zkStores
+            controller
                 .producerIdBlocks(request.brokerId())
                 .reserve(
                     block ->

@@ -9,18 +9,18 @@ import io.castellan.kafka.protocol.message.AlterPartition.Request.BrokerState;
 import io.castellan.kafka.protocol.message.AlterPartition.Request.PartitionData;
 import io.castellan.kafka.protocol.message.AlterPartition.Response;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.ActiveControllerOperations;
+import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -71,7 +71,7 @@ public final class AlterPartitionHandler
   }
 
   private void alterIsrs(
-      ActiveControllerOperations controller,
+      ActiveController controller,
       int version,
       AlterPartition.Request request,
       KafkaRequestResponder<AlterPartition.Response> responder) {
@@ -129,7 +129,7 @@ public final class AlterPartitionHandler
    * leader does not retry AlterPartition until the leader epoch changes.
    */
   private Map<Uuid, String> topicNames(
-      ActiveControllerOperations controller, AlterPartition.Request request) {
+      ActiveController controller, AlterPartition.Request request) {
     Map<Uuid, String> names = new HashMap<>();
     Set<Uuid> uncached = new HashSet<>();
     for (AlterPartition.Request.TopicData requested : request.topics()) {
@@ -166,7 +166,7 @@ public final class AlterPartitionHandler
 
   private static Response.PartitionData toPartitionResponse(
       int version, int partition, IsrChangeResult result) {
-    PartitionStateZnode state = result.state();
+    PartitionState state = result.state();
     if (result.error() != ErrorCode.NONE || state == null) {
       boolean unsupportedError =
           result.error() == ErrorCode.INELIGIBLE_REPLICA && version < FIRST_WITH_TOPIC_IDS;

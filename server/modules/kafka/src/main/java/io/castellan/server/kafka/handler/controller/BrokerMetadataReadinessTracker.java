@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.handler.controller;
 
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.store.TopicStore;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -25,7 +25,7 @@ final class BrokerMetadataReadinessTracker {
   private static final int MAX_WAIT_MS = 5000;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final TopicStore topicStore;
   private final HostedPartitionRegistry partitions;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private volatile boolean metadataReceived;
@@ -36,9 +36,9 @@ final class BrokerMetadataReadinessTracker {
    * @param partitions the partitions that this broker currently hosts
    */
   BrokerMetadataReadinessTracker(
-      MetadataCache metadataCache, ZkStores zkStores, HostedPartitionRegistry partitions) {
+      MetadataCache metadataCache, TopicStore topicStore, HostedPartitionRegistry partitions) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.topicStore = topicStore;
     this.partitions = partitions;
   }
 
@@ -68,8 +68,7 @@ final class BrokerMetadataReadinessTracker {
     ClusterImage image = metadataCache.image();
     if (image.topics().isEmpty()) {
       var unused =
-          zkStores
-              .topicAdmin()
+          topicStore
               .hasTopics()
               .thenAccept(
                   hasTopics -> {

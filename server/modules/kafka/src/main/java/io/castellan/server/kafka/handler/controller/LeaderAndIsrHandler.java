@@ -45,9 +45,9 @@ public final class LeaderAndIsrHandler
     }
   }
 
-  private final ControllerRequestHandlerSharedState controlPlane;
+  private final ControllerRequestContext controlPlane;
 
-  public LeaderAndIsrHandler(ControllerRequestHandlerSharedState controlPlane) {
+  public LeaderAndIsrHandler(ControllerRequestContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 

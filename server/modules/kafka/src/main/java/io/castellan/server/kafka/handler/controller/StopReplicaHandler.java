@@ -32,9 +32,9 @@ public final class StopReplicaHandler
     }
   }
 
-  private final ControllerRequestHandlerSharedState controlPlane;
+  private final ControllerRequestContext controlPlane;
 
-  public StopReplicaHandler(ControllerRequestHandlerSharedState controlPlane) {
+  public StopReplicaHandler(ControllerRequestContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 

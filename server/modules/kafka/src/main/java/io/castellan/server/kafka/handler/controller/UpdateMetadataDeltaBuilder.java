@@ -2,12 +2,12 @@ package io.castellan.server.kafka.handler.controller;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

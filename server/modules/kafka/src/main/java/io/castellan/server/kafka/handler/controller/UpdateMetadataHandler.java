@@ -16,9 +16,9 @@ import io.castellan.server.kafka.network.RequestContext;
  */
 public final class UpdateMetadataHandler
     implements KafkaApiHandler<UpdateMetadata.Request, UpdateMetadata.Response> {
-  private final ControllerRequestHandlerSharedState controlPlane;
+  private final ControllerRequestContext controlPlane;
 
-  public UpdateMetadataHandler(ControllerRequestHandlerSharedState controlPlane) {
+  public UpdateMetadataHandler(ControllerRequestContext controlPlane) {
     this.controlPlane = controlPlane;
   }
 

@@ -8,18 +8,18 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Response.Re
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.handler.config.EntityConfigUpdater;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.runtime.LegacyScramCredentials;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.store.ConfigStore;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -42,11 +42,11 @@ public final class AlterUserScramCredentialsHandler
   private static final int MAX_ITERATIONS = 16_384;
 
   private final MetadataCache metadataCache;
-  private final ZkStores zkStores;
+  private final ConfigStore configStore;
 
-  public AlterUserScramCredentialsHandler(MetadataCache metadataCache, ZkStores zkStores) {
+  public AlterUserScramCredentialsHandler(MetadataCache metadataCache, ConfigStore configStore) {
     this.metadataCache = metadataCache;
-    this.zkStores = zkStores;
+    this.configStore = configStore;
   }
 
   @Override
@@ -56,7 +56,7 @@ public final class AlterUserScramCredentialsHandler
       KafkaRequestResponder<AlterUserScramCredentials.Response> responder) {
     Map<String, AlterUserScramCredentials.Request> byUser = byUser(request);
     List<String> users = new ArrayList<>(byUser.keySet());
-    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(users.size());
+    KafkaAdminApiError limitError = AdminWriteLimiter.checkResources(users.size());
     OrderedAsyncResultCollector<Result> outcomes =
         new OrderedAsyncResultCollector<>(
             users.size(), all -> responder.send(new AlterUserScramCredentials.Response(0, all)));
@@ -180,7 +180,7 @@ public final class AlterUserScramCredentialsHandler
 
   private EntityConfigUpdater updater(String user) {
     return new EntityConfigUpdater(
-        metadataCache, zkStores, "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
+        metadataCache, configStore, "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
   }
 
   private static Map<String, String> applyChanges(

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
 import io.castellan.kafka.protocol.message.CreateAcls.Response.AclCreationResult;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
@@ -15,7 +15,7 @@ import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.security.ResourceType;
-import io.castellan.server.kafka.zk.store.KafkaAclStore;
+import io.castellan.server.kafka.store.AclStore;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -32,9 +32,9 @@ public final class CreateAclsHandler
   private static final byte LITERAL = 3;
   private static final byte PREFIXED = 4;
 
-  private final KafkaAclStore store;
+  private final AclStore store;
 
-  public CreateAclsHandler(KafkaAclStore store) {
+  public CreateAclsHandler(AclStore store) {
     this.store = store;
   }
 
@@ -77,7 +77,7 @@ public final class CreateAclsHandler
         outcomes.set(i, new AclCreationResult(e.error().code().code(), e.error().message()));
       }
     }
-    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(additions.size());
+    KafkaAdminApiError limitError = AdminWriteLimiter.checkResources(additions.size());
     if (limitError != null) {
       AclCreationResult errorResult =
           new AclCreationResult(limitError.code().code(), limitError.message());

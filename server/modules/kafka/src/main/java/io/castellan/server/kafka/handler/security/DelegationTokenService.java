@@ -3,12 +3,12 @@ package io.castellan.server.kafka.handler.security;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.DelegationTokenSettings;
+import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.membership.ZkStores;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.DelegationToken;
 import io.castellan.server.kafka.security.DelegationTokenHmacGenerator;
-import io.castellan.server.kafka.zk.store.ZkDelegationTokenStore;
+import io.castellan.server.kafka.store.TokenStore;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
 import java.util.List;
@@ -25,7 +25,7 @@ public final class DelegationTokenService {
 
   private final DelegationTokenSettings settings;
   private final @Nullable DelegationTokenHmacGenerator hmacs;
-  private final ZkDelegationTokenStore store;
+  private final TokenStore store;
   private final MetadataCache metadataCache;
   private final Clock clock;
 
@@ -38,11 +38,11 @@ public final class DelegationTokenService {
       DelegationTokenSettings settings,
       @Nullable DelegationTokenHmacGenerator hmacs,
       MetadataCache metadataCache,
-      ZkStores zkStores,
+      TokenStore store,
       Clock clock) {
     this.settings = settings;
     this.hmacs = hmacs;
-    this.store = zkStores.tokenStore();
+    this.store = store;
     this.metadataCache = metadataCache;
     this.clock = clock;
   }
@@ -102,7 +102,7 @@ public final class DelegationTokenService {
         nowMs + (maxLifetimeMs <= 0 ? configuredMaxMs : Math.min(maxLifetimeMs, configuredMaxMs));
     DelegationToken token =
         new DelegationToken(
-                ZkDelegationTokenStore.newTokenId(),
+                UuidGenerator.next().toString(),
                 owner,
                 requester,
                 List.copyOf(renewers),

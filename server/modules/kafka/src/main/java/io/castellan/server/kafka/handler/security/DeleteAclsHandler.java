@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.DeleteAcls.Request.Filter;
 import io.castellan.kafka.protocol.message.DeleteAcls.Response.FilterResult;
 import io.castellan.kafka.protocol.message.DeleteAcls.Response.MatchingAcl;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.handler.AdminRequestZkWriteLimiter;
+import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -16,7 +16,7 @@ import io.castellan.server.kafka.security.AclFilter;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
-import io.castellan.server.kafka.zk.store.KafkaAclStore;
+import io.castellan.server.kafka.store.AclStore;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -31,7 +31,7 @@ import java.util.Map;
  */
 public final class DeleteAclsHandler
     implements KafkaApiHandler<DeleteAcls.Request, DeleteAcls.Response> {
-  private final KafkaAclStore store;
+  private final AclStore store;
 
   /** An ACL filter and its position in the DeleteAcls request. */
   private record IndexedFilter(int index, AclFilter filter) {}
@@ -39,7 +39,7 @@ public final class DeleteAclsHandler
   /** A deleted ACL and the index of the first filter that matches it. */
   private record DeletedAcl(int index, MatchingAcl acl) {}
 
-  public DeleteAclsHandler(KafkaAclStore store) {
+  public DeleteAclsHandler(AclStore store) {
     this.store = store;
   }
 
@@ -53,7 +53,7 @@ public final class DeleteAclsHandler
         new OrderedAsyncResultCollector<>(
             filters.size(), all -> responder.send(new DeleteAcls.Response(0, all)));
     boolean allowed = context.authorizeCluster(KafkaAclOperation.ALTER);
-    KafkaAdminApiError limitError = AdminRequestZkWriteLimiter.checkResources(filters.size());
+    KafkaAdminApiError limitError = AdminWriteLimiter.checkResources(filters.size());
     List<IndexedFilter> accepted = new ArrayList<>();
     for (int slot = 0; slot < filters.size(); slot++) {
       AclFilter filter = filter(filters.get(slot));

@@ -16,7 +16,7 @@ import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
 import io.castellan.server.config.dynamic.ListenerFallbacks;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.tls.KeystoreUpdateValidator;
 import io.castellan.server.tls.ListenerTlsMode;
@@ -132,10 +132,10 @@ public final class ListenerSecurityManager implements AutoCloseable {
    * the old encoder secret.
    */
   public CompletableFuture<Map<String, String>> readDynamicConfig(
-      int brokerId, ZkEntityConfigAdmin entityAdmin) {
+      int brokerId, ConfigStore configStore) {
     CompletableFuture<Map<String, String>> result = new CompletableFuture<>();
     String entity = "brokers/" + brokerId;
-    entityAdmin.read(
+    configStore.read(
         entity,
         (error, stored) -> {
           Map<String, String> reencrypted = passwords.reencrypt(stored.config());
@@ -148,7 +148,7 @@ public final class ListenerSecurityManager implements AutoCloseable {
           } else {
             // A version conflict needs no retry, because the concurrent writer has already
             // encrypted the passwords with the new secret.
-            entityAdmin.replace(
+            configStore.replace(
                 entity,
                 stored,
                 reencrypted,

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.FeatureRange;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,9 +34,6 @@ public record BrokerZnode(
   private static final String PLAINTEXT = "PLAINTEXT";
   private static final String POSSIBLE_DATA_LOSS_KEY = "may_lack_records";
   private static final String MIN_ISR_KEY = "min_insync_replicas";
-
-  /** The inclusive range of levels that a broker supports for a feature. */
-  public record FeatureRange(int min, int max) {}
 
   public BrokerZnode {
     endpoints = List.copyOf(endpoints);
@@ -83,7 +82,7 @@ public record BrokerZnode(
           json.writeEndObject();
           json.writeArrayFieldStart("endpoints");
           for (BrokerEndpoint endpoint : endpoints) {
-            json.writeString(endpoint.uri());
+            json.writeString(uri(endpoint));
           }
           json.writeEndArray();
           if (rack != null) {
@@ -137,6 +136,13 @@ public record BrokerZnode(
         features,
         json.intOr(POSSIBLE_DATA_LOSS_KEY, 0) == 1,
         json.intOr(MIN_ISR_KEY, 1));
+  }
+
+  /** Returns {@code LISTENER://host:port}, with an IPv6 address in brackets. */
+  private static String uri(BrokerEndpoint endpoint) {
+    String host = endpoint.host();
+    String formattedHost = host.indexOf(':') >= 0 ? "[" + host + "]" : host;
+    return endpoint.listener() + "://" + formattedHost + ":" + endpoint.port();
   }
 
   private static BrokerEndpoint endpoint(String path, String uri, ZnodeJsonObject protocols) {

@@ -14,16 +14,6 @@ public final class ConsumerOffsetZnode {
 
   private ConsumerOffsetZnode() {}
 
-  /** Returns whether the client-supplied group ID is valid as a single path element. */
-  public static boolean isValidGroup(String group) {
-    return !group.isEmpty()
-        && !group.equals(".")
-        && !group.equals("..")
-        && group
-            .chars()
-            .allMatch(c -> (c > ' ' && c != '/' && c < '\u007f') || (c > '\u009f' && c < '\ud800'));
-  }
-
   public static String path(String group, String topic, int partition) {
     return CONSUMERS + "/" + group + "/offsets/" + topic + "/" + partition;
   }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.data;
 
 import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.security.DelegationToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;

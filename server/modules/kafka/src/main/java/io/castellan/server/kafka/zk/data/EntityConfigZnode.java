@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,7 +27,7 @@ public final class EntityConfigZnode {
   public static final String IPS = "/config/ips";
 
   /** The znode name that holds the default config for all entities of a type. */
-  public static final String DEFAULT_ENTITY = "<default>";
+  public static final String DEFAULT_ENTITY = BrokerConfigLayers.DEFAULT_NAME;
 
   private EntityConfigZnode() {}
 

@@ -1,51 +1,18 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The znode {@code /brokers/topics/<topic>/partitions/<n>/state}, which stores a partition's leader
  * and ISR. Its data version is the partition epoch, and every update is conditional on it.
- *
- * @param controllerEpoch the epoch of the controller that last wrote it
- * @param leader the leader's broker ID, or -1 for none
- * @param leaderEpoch increases with every leader change
- * @param isr never empty
- * @param recovering whether the leader is still recovering from an unclean election (KIP-704)
- * @param eligible the eligible leader replicas, which have left the ISR but have all records
- *     acknowledged with acks=all (KIP-966); a Castellan field that Apache Kafka ignores and drops
- *     when it writes
  */
-public record PartitionStateZnode(
-    int controllerEpoch,
-    int leader,
-    int leaderEpoch,
-    List<Integer> isr,
-    boolean recovering,
-    List<Integer> eligible) {
+public final class PartitionStateZnode {
+  /** A Castellan field that Apache Kafka ignores, and drops when it writes. */
   private static final String ELR_KEY = "eligible_leader_replicas";
 
-  public PartitionStateZnode {
-    isr = List.copyOf(isr);
-    eligible = List.copyOf(eligible);
-  }
-
-  /** Creates a partition state with no eligible leader replicas (ELR). */
-  public PartitionStateZnode(
-      int controllerEpoch, int leader, int leaderEpoch, List<Integer> isr, boolean recovering) {
-    this(controllerEpoch, leader, leaderEpoch, isr, recovering, List.of());
-  }
-
-  public PartitionStateZnode withIsr(List<Integer> newIsr) {
-    return new PartitionStateZnode(
-        controllerEpoch, leader, leaderEpoch, newIsr, recovering, eligible);
-  }
-
-  /** Returns a copy of this partition state with the given eligible leader replicas (ELR). */
-  public PartitionStateZnode withEligible(List<Integer> newEligible) {
-    return new PartitionStateZnode(
-        controllerEpoch, leader, leaderEpoch, isr, recovering, newEligible);
-  }
+  private PartitionStateZnode() {}
 
   /** Returns the path of a topic's {@code partitions} znode. */
   public static String partitionsPath(String topic) {
@@ -65,26 +32,26 @@ public record PartitionStateZnode(
     return TopicZnode.PARENT + "/" + topic + "/partitions/" + partition + "/state";
   }
 
-  public byte[] encode(KafkaZnodeSchemaVersions format) {
+  public static byte[] encode(PartitionState state, KafkaZnodeSchemaVersions format) {
     return ZnodeJsonWriter.writeObject(
         json -> {
-          json.writeNumberField("controller_epoch", controllerEpoch);
-          json.writeNumberField("leader", leader);
+          json.writeNumberField("controller_epoch", state.controllerEpoch());
+          json.writeNumberField("leader", state.leader());
           json.writeNumberField("version", 1);
-          json.writeNumberField("leader_epoch", leaderEpoch);
-          ZnodeJsonWriter.writeInts(json, "isr", isr);
-          if (recovering && format.recoveryState()) {
+          json.writeNumberField("leader_epoch", state.leaderEpoch());
+          ZnodeJsonWriter.writeInts(json, "isr", state.isr());
+          if (state.recovering() && format.recoveryState()) {
             json.writeNumberField("leader_recovery_state", 1);
           }
-          if (!eligible.isEmpty()) {
-            ZnodeJsonWriter.writeInts(json, ELR_KEY, eligible);
+          if (!state.eligible().isEmpty()) {
+            ZnodeJsonWriter.writeInts(json, ELR_KEY, state.eligible());
           }
         });
   }
 
-  public static PartitionStateZnode decode(String topic, int partition, byte @Nullable [] data) {
+  public static PartitionState decode(String topic, int partition, byte @Nullable [] data) {
     ZnodeJsonObject json = ZnodeJsonObject.parse(path(topic, partition), data);
-    return new PartitionStateZnode(
+    return new PartitionState(
         json.intValue("controller_epoch"),
         json.intValue("leader"),
         json.intValue("leader_epoch"),

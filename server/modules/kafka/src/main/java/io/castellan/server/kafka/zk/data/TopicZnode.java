@@ -2,6 +2,8 @@ package io.castellan.server.kafka.zk.data;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -10,46 +12,20 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The znode {@code /brokers/topics/<topic>}, which stores a topic's replica assignment.
- *
- * @param partitions the assignments by partition index
- * @param topicId null if an older tool or broker created the topic and no ID has been assigned yet
- */
-public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uuid topicId) {
+/** The znode {@code /brokers/topics/<topic>}, which stores a topic's replica assignment. */
+public final class TopicZnode {
   public static final String PARENT = "/brokers/topics";
 
-  /**
-   * The replica assignment of one partition.
-   *
-   * @param replicas the assigned replicas, preferred leader first; during a reassignment, the
-   *     target replicas followed by those being removed
-   * @param adding the replicas that a reassignment is adding
-   * @param removing the replicas that a reassignment is removing
-   */
-  public record Assignment(List<Integer> replicas, List<Integer> adding, List<Integer> removing) {
-    public Assignment {
-      replicas = List.copyOf(replicas);
-      adding = List.copyOf(adding);
-      removing = List.copyOf(removing);
-    }
-
-    /** Returns an assignment without an ongoing reassignment. */
-    public static Assignment of(List<Integer> replicas) {
-      return new Assignment(replicas, List.of(), List.of());
-    }
-
-    public boolean isBeingReassigned() {
-      return !adding.isEmpty() || !removing.isEmpty();
-    }
-  }
+  private TopicZnode() {}
 
   public static String path(String topic) {
     return PARENT + "/" + topic;
   }
 
   /** Encodes the topic znode in format version 3, including the topic ID if the topic has one. */
-  public byte[] encode() {
+  public static byte[] encode(TopicAssignment topic) {
+    SortedMap<Integer, ReplicaAssignment> partitions = topic.partitions();
+    Uuid topicId = topic.topicId();
     return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeObjectFieldStart("partitions");
@@ -83,15 +59,15 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
   }
 
   /** Parses a topic znode in any of its format versions. */
-  public static TopicZnode decode(String topic, byte @Nullable [] data) {
+  public static TopicAssignment decode(String topic, byte @Nullable [] data) {
     String path = path(topic);
     ZnodeJsonObject json = ZnodeJsonObject.parse(path, data);
     ZnodeJsonObject assigned = json.object("partitions");
     ZnodeJsonObject adding = json.objectOrEmpty("adding_replicas");
     ZnodeJsonObject removing = json.objectOrEmpty("removing_replicas");
-    SortedMap<Integer, Assignment> partitions = new TreeMap<>();
-    // Many partitions have the same replica list, so let them share one Assignment instance.
-    Map<List<Integer>, Assignment> sharedAssignments = new HashMap<>();
+    SortedMap<Integer, ReplicaAssignment> partitions = new TreeMap<>();
+    // Many partitions have the same replica list, so let them share one ReplicaAssignment instance.
+    Map<List<Integer>, ReplicaAssignment> sharedAssignments = new HashMap<>();
     for (String partition : assigned.keys()) {
       List<Integer> replicas = assigned.ints(partition);
       if (replicas.isEmpty()) {
@@ -101,15 +77,15 @@ public record TopicZnode(SortedMap<Integer, Assignment> partitions, @Nullable Uu
       partitions.put(
           parsePartition(path, partition),
           adding.has(partition) || removing.has(partition)
-              ? new Assignment(
+              ? new ReplicaAssignment(
                   replicas,
                   adding.has(partition) ? adding.ints(partition) : List.of(),
                   removing.has(partition) ? removing.ints(partition) : List.of())
-              : sharedAssignments.computeIfAbsent(replicas, Assignment::of));
+              : sharedAssignments.computeIfAbsent(replicas, ReplicaAssignment::of));
     }
     String id = json.textOrNull("topic_id");
     try {
-      return new TopicZnode(partitions, id == null ? null : Uuid.parse(id));
+      return new TopicAssignment(partitions, id == null ? null : Uuid.parse(id));
     } catch (IllegalArgumentException e) {
       throw new MalformedKafkaZnodeException(path, "topic_id: " + id + "; expected: a Base64 UUID");
     }

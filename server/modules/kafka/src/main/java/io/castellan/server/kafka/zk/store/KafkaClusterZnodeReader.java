@@ -1,12 +1,13 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.controller.core.TopicAssignmentAndPartitionStates;
+import io.castellan.server.kafka.controller.core.StoredTopic;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
@@ -104,14 +105,13 @@ public final class KafkaClusterZnodeReader {
   public void topics(
       Collection<String> names,
       Map<String, TopicImage> visibleTopics,
-      Consumer<List<TopicAssignmentAndPartitionStates>> done) {
-    Map<String, Map<Integer, TopicAssignmentAndPartitionStates.VersionedState>> prefetched =
-        new HashMap<>();
+      Consumer<List<StoredTopic>> done) {
+    Map<String, Map<Integer, StoredTopic.VersionedState>> prefetched = new HashMap<>();
     List<StateRead> expectedStates = new ArrayList<>();
     for (String name : names) {
       TopicImage topic = visibleTopics.get(name);
       if (topic != null) {
-        Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new HashMap<>();
+        Map<Integer, StoredTopic.VersionedState> states = new HashMap<>();
         topic
             .partitions()
             .forEach(
@@ -120,11 +120,11 @@ public final class KafkaClusterZnodeReader {
         prefetched.put(name, states);
       }
     }
-    List<TopicAssignmentAndPartitionStates> topics = new ArrayList<>();
+    List<StoredTopic> topics = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(next -> assignments(names, topics, next), next -> states(expectedStates, next)),
         () -> {
-          for (TopicAssignmentAndPartitionStates topic : topics) {
+          for (StoredTopic topic : topics) {
             topic.states().putAll(prefetched.getOrDefault(topic.name(), Map.of()));
           }
           states(missingStates(topics), () -> done.accept(topics));
@@ -148,11 +148,10 @@ public final class KafkaClusterZnodeReader {
                             .orElse(0))));
   }
 
-  private static List<StateRead> missingStates(
-      Collection<TopicAssignmentAndPartitionStates> topics) {
+  private static List<StateRead> missingStates(Collection<StoredTopic> topics) {
     List<StateRead> missing = new ArrayList<>();
-    for (TopicAssignmentAndPartitionStates topic : topics) {
-      for (int partition : topic.znode().partitions().keySet()) {
+    for (StoredTopic topic : topics) {
+      for (int partition : topic.assignment().partitions().keySet()) {
         if (!topic.states().containsKey(partition)) {
           missing.add(new StateRead(topic.name(), partition, topic.states()));
         }
@@ -165,10 +164,9 @@ public final class KafkaClusterZnodeReader {
    * Reads newly created topics. Partition states are read only for topics that already have a
    * {@code partitions} znode.
    */
-  public void newTopics(
-      Collection<String> names, Consumer<List<TopicAssignmentAndPartitionStates>> done) {
+  public void newTopics(Collection<String> names, Consumer<List<StoredTopic>> done) {
     Set<String> withPartitionsZnode = new HashSet<>();
-    List<TopicAssignmentAndPartitionStates> topics = new ArrayList<>();
+    List<StoredTopic> topics = new ArrayList<>();
     RetryingZkClient.runConcurrently(
         List.of(
             next ->
@@ -195,8 +193,7 @@ public final class KafkaClusterZnodeReader {
                 () -> done.accept(topics)));
   }
 
-  private void assignments(
-      Collection<String> names, List<TopicAssignmentAndPartitionStates> topics, Runnable done) {
+  private void assignments(Collection<String> names, List<StoredTopic> topics, Runnable done) {
     znodes.forEach(
         names,
         (name, next) ->
@@ -207,8 +204,7 @@ public final class KafkaClusterZnodeReader {
                   if (result.error() == KeeperError.SESSION_EXPIRED) {
                     return;
                   }
-                  TopicAssignmentAndPartitionStates topic =
-                      parseOrNull(result, node -> assignment(name, node));
+                  StoredTopic topic = parseOrNull(result, node -> assignment(name, node));
                   if (topic != null) {
                     topics.add(topic);
                   }
@@ -220,23 +216,21 @@ public final class KafkaClusterZnodeReader {
   /**
    * Reads and watches a topic's assignment. The callback receives null if the topic does not exist.
    */
-  public void topic(String name, Consumer<@Nullable TopicAssignmentAndPartitionStates> done) {
+  public void topic(String name, Consumer<@Nullable StoredTopic> done) {
     znodes.read(
         TopicZnode.path(name),
         true,
         result -> done.accept(parseOrNull(result, node -> assignment(name, node))));
   }
 
-  private static TopicAssignmentAndPartitionStates assignment(String topic, GetData.Response node) {
-    return new TopicAssignmentAndPartitionStates(
+  private static StoredTopic assignment(String topic, GetData.Response node) {
+    return new StoredTopic(
         topic, TopicZnode.decode(topic, node.data()), node.stat().version(), new HashMap<>());
   }
 
   /** Reads a partition's state. The callback receives null if there is none. */
   public void state(
-      String topic,
-      int partition,
-      Consumer<TopicAssignmentAndPartitionStates.@Nullable VersionedState> done) {
+      String topic, int partition, Consumer<StoredTopic.@Nullable VersionedState> done) {
     znodes.read(
         PartitionStateZnode.path(topic, partition),
         false,
@@ -252,7 +246,7 @@ public final class KafkaClusterZnodeReader {
    */
   public void stateIfReadable(
       TopicPartition partition,
-      Consumer<TopicAssignmentAndPartitionStates.@Nullable VersionedState> done,
+      Consumer<StoredTopic.@Nullable VersionedState> done,
       Runnable unreadable) {
     String path = PartitionStateZnode.path(partition.topic(), partition.partition());
     znodes.read(
@@ -263,7 +257,7 @@ public final class KafkaClusterZnodeReader {
             done.accept(null);
             return;
           }
-          TopicAssignmentAndPartitionStates.VersionedState state =
+          StoredTopic.VersionedState state =
               parseOrNull(
                   result, node -> parseState(partition.topic(), partition.partition(), node));
           if (state != null) {
@@ -274,9 +268,9 @@ public final class KafkaClusterZnodeReader {
         });
   }
 
-  private static TopicAssignmentAndPartitionStates.VersionedState parseState(
+  private static StoredTopic.VersionedState parseState(
       String topic, int partition, GetData.Response node) {
-    return new TopicAssignmentAndPartitionStates.VersionedState(
+    return new StoredTopic.VersionedState(
         PartitionStateZnode.decode(topic, partition, node.data()), node.stat().version());
   }
 
@@ -362,9 +356,7 @@ public final class KafkaClusterZnodeReader {
 
   /** A pending read of one partition's state znode, and the map in which to store the result. */
   private record StateRead(
-      String topic,
-      int partition,
-      Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states) {
+      String topic, int partition, Map<Integer, StoredTopic.VersionedState> states) {
     String path() {
       return PartitionStateZnode.path(topic, partition);
     }
@@ -373,17 +365,17 @@ public final class KafkaClusterZnodeReader {
   private void states(List<StateRead> reads, Runnable done) {
     // Thousands of partition state znodes have identical contents, so parse each distinct content
     // only once.
-    Map<String, PartitionStateZnode> parsedStates = new HashMap<>();
+    Map<String, PartitionState> parsedStates = new HashMap<>();
     Set<StateRead> expiredReads = new HashSet<>();
     znodes.readAll(
         reads,
         StateRead::path,
         (read, result) -> {
-          TopicAssignmentAndPartitionStates.VersionedState state =
+          StoredTopic.VersionedState state =
               parseOrNull(
                   result,
                   node ->
-                      new TopicAssignmentAndPartitionStates.VersionedState(
+                      new StoredTopic.VersionedState(
                           parsedStates.computeIfAbsent(
                               text(node.data()),
                               text ->

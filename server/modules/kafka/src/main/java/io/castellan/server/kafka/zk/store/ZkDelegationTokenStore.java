@@ -6,6 +6,7 @@ import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.security.DelegationToken;
+import io.castellan.server.kafka.store.TokenStore;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.zk.protocol.CreateMode;
@@ -33,7 +34,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>As with ACLs, a writer updates the token's znode and then creates a change notification.
  */
-public final class ZkDelegationTokenStore {
+public final class ZkDelegationTokenStore implements TokenStore {
   private static final Logger log = LoggerFactory.getLogger(ZkDelegationTokenStore.class);
 
   /** How long a change notification is kept so that every broker sees it. */
@@ -62,19 +63,12 @@ public final class ZkDelegationTokenStore {
     this.wallClockMs = wallClockMs;
   }
 
-  /** Returns the currently known tokens by ID. */
+  @Override
   public Map<String, DelegationToken> tokens() {
     return tokens;
   }
 
-  /** Returns a new random token ID. */
-  public static String newTokenId() {
-    return UuidGenerator.next().toString();
-  }
-
-  /**
-   * Loads the tokens and starts tracking changes. The future completes when all tokens are loaded.
-   */
+  @Override
   public CompletableFuture<Void> loadAndWatch() {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
     lane.execute(
@@ -240,11 +234,7 @@ public final class ZkDelegationTokenStore {
     }
   }
 
-  /**
-   * Creates or updates a token and notifies all brokers.
-   *
-   * @param done receives {@code NONE} or the error
-   */
+  @Override
   public void put(DelegationToken token, Consumer<ErrorCode> done) {
     String path = DelegationTokenZnode.path(token.id());
     byte[] data = DelegationTokenZnode.encode(token);
@@ -280,11 +270,7 @@ public final class ZkDelegationTokenStore {
         });
   }
 
-  /**
-   * Deletes a token and notifies all brokers.
-   *
-   * @param done receives {@code NONE} or the error
-   */
+  @Override
   public void remove(String id, Consumer<ErrorCode> done) {
     lane.execute(
         () ->

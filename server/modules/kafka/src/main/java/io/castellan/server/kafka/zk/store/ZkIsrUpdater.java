@@ -3,6 +3,7 @@ package io.castellan.server.kafka.zk.store;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.partition.AlterPartitionResult;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
@@ -92,8 +93,7 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
                     : new AlterPartitionResult.Unknown());
             return;
           }
-          PartitionStateZnode state =
-              PartitionStateZnode.decode(topic, partition, result.get().data());
+          PartitionState state = PartitionStateZnode.decode(topic, partition, result.get().data());
           int version = result.get().stat().version();
           if (state.leaderEpoch() != change.leaderEpoch()) {
             callback.accept(new AlterPartitionResult.Rejected(ErrorCode.FENCED_LEADER_EPOCH));
@@ -112,15 +112,15 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
   private void write(
       TopicPartition topicPartition,
       String path,
-      PartitionStateZnode state,
+      PartitionState state,
       IsrChange change,
       Consumer<AlterPartitionResult> callback) {
-    PartitionStateZnode next =
-        new PartitionStateZnode(
+    PartitionState next =
+        new PartitionState(
             state.controllerEpoch(), state.leader(), state.leaderEpoch(), change.isr(), false);
     znodes.write(
         path,
-        next.encode(format),
+        PartitionStateZnode.encode(next, format),
         change.partitionEpoch(),
         result -> {
           if (result.isOk()) {
@@ -132,7 +132,7 @@ public final class ZkIsrUpdater implements IsrChangeSubmitter {
         });
   }
 
-  private static AlterPartitionResult committedResult(PartitionStateZnode state, int version) {
+  private static AlterPartitionResult committedResult(PartitionState state, int version) {
     return new AlterPartitionResult.Committed(
         state.leader(), state.leaderEpoch(), state.isr(), state.recovering(), version);
   }

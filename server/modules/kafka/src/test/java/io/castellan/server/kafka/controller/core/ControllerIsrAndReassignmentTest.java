@@ -12,9 +12,9 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode.Assignment;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -42,7 +42,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     assertNull(requestIsrChange(1, 5, 12, 1, 2));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 5, 1, 2), 12)), lastOutput.writes());
+        List.of(new MetadataWrite.SetState(T0, state(1, 5, 1, 2), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(List.of(T0), lastOutput.completedWrites());
     assertTrue(lastOutput.leaderAndIsrUpdates().isEmpty());
@@ -75,12 +75,12 @@ final class ControllerIsrAndReassignmentTest {
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicAssignmentAndPartitionStates(
+            new StoredTopic(
                 "t",
-                new TopicZnode(new TreeMap<>(Map.of(0, Assignment.of(List.of(1, 2)))), null),
+                new TopicAssignment(
+                    new TreeMap<>(Map.of(0, ReplicaAssignment.of(List.of(1, 2)))), null),
                 0,
-                Map.of(
-                    0, new TopicAssignmentAndPartitionStates.VersionedState(state(1, 5, 1), 12)))),
+                Map.of(0, new StoredTopic.VersionedState(state(1, 5, 1), 12)))),
         Set.of());
     assertEquals(ErrorCode.NOT_CONTROLLER, isrChangeError(1, 5, 12, 1, 2));
     controller.onTopicWritten("t", 1);
@@ -106,7 +106,7 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1));
     lastOutput =
         controller.onIsrChangeNotification(
-            T0, new TopicAssignmentAndPartitionStates.VersionedState(state(1, 5, 1, 2), 13));
+            T0, new StoredTopic.VersionedState(state(1, 5, 1, 2), 13));
     assertTrue(lastOutput.leaderAndIsrUpdates().isEmpty());
     assertEquals(List.of(1, 2), publishedPartition().isr());
   }
@@ -117,7 +117,7 @@ final class ControllerIsrAndReassignmentTest {
     lastOutput = controller.onControlledShutdown(1);
     assertEquals(List.of(T0), controller.partitionsWithPendingWrite(1));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2, 3), 12)), lastOutput.writes());
+        List.of(new MetadataWrite.SetState(T0, state(2, 6, 2, 3), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(
         Set.of(1, 2, 3),
@@ -148,8 +148,7 @@ final class ControllerIsrAndReassignmentTest {
         new IsrChangeRequest(T0, 1, List.of(1, 2), List.of(), 5, 12, false, true);
     lastOutput =
         controller.onAlterPartition(List.of(request), (submitted, result) -> assertNull(result));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(Set.of(1), lastOutput.leaderAndIsrUpdates().keySet());
     assertEquals(List.of(new StopReplica(2, T0, 6, false)), lastOutput.stopReplicas());
@@ -175,12 +174,11 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1, 2), state(1, 5, 1, 2));
     controller.onControlledShutdown(1);
     assertEquals(
-        List.of(new ControllerZnodeWrite.CreateStates("u", Map.of(0, state(2, 0, 2)))),
+        List.of(new MetadataWrite.CreateStates("u", Map.of(0, state(2, 0, 2)))),
         controller
             .onNewTopics(
                 List.of(
-                    new TopicAssignmentAndPartitionStates(
-                        "u", topic(Assignment.of(List.of(1, 2))), 0, Map.of())))
+                    new StoredTopic("u", topic(ReplicaAssignment.of(List.of(1, 2))), 0, Map.of())))
             .writes());
   }
 
@@ -201,7 +199,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(2, 5, 12, 2, 1));
     controller.onStateWritten(T0, 13);
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 2, 1), 13)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 6, 2, 1), 13)),
         controller.onElection(ElectionType.PREFERRED, List.of(T0)).writes());
     controller.onStateWritten(T0, 14);
     assertEquals(
@@ -221,22 +219,20 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(2), List.of(1, 2), state(-1, 5, 1));
     assertEquals(
         List.of(
-            new ControllerZnodeWrite.SetState(
-                T0, new PartitionStateZnode(EPOCH, 2, 6, List.of(2), true), 12)),
+            new MetadataWrite.SetState(T0, new PartitionState(EPOCH, 2, 6, List.of(2), true), 12)),
         controller.onElection(ElectionType.UNCLEAN, List.of(T0)).writes());
   }
 
   @Test
   void reassignmentAddsNewReplicaToIsrBeforeRemovingOldOne() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
-    Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3), List.of(1));
+    ReplicaAssignment reassigning = new ReplicaAssignment(List.of(3, 2, 1), List.of(3), List.of(1));
     lastOutput = controller.onReassignment(T0, List.of(3, 2));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetTopic("t", topic(reassigning), 0)),
-        lastOutput.writes());
+        List.of(new MetadataWrite.SetTopic("t", topic(reassigning), 0)), lastOutput.writes());
     lastOutput = controller.onTopicWritten("t", 1);
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
+        List.of(new MetadataWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
     assertEquals(Map.of(T0, reassigning), controller.reassignments());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(Set.of(1, 2, 3), lastOutput.leaderAndIsrUpdates().keySet());
@@ -245,7 +241,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(1, 6, 13, 1, 2, 3));
     lastOutput = controller.onStateWritten(T0, 14);
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(3, 7, 2, 3), 14)), lastOutput.writes());
+        List.of(new MetadataWrite.SetState(T0, state(3, 7, 2, 3), 14)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(Set.of(2, 3), lastOutput.leaderAndIsrUpdates().keySet());
     assertEquals(
@@ -254,7 +250,7 @@ final class ControllerIsrAndReassignmentTest {
         List.of(new StopReplica(1, T0, 7, false), new StopReplica(1, T0, 7, true)),
         lastOutput.stopReplicas());
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetTopic("t", topic(Assignment.of(List.of(3, 2))), 1)),
+        List.of(new MetadataWrite.SetTopic("t", topic(ReplicaAssignment.of(List.of(3, 2))), 1)),
         lastOutput.writes());
     assertTrue(controller.onTopicWritten("t", 2).writes().isEmpty());
     assertEquals(Map.of(), controller.reassignments());
@@ -273,7 +269,7 @@ final class ControllerIsrAndReassignmentTest {
             : ErrorCode.UNKNOWN_SERVER_ERROR);
     lastOutput = controller.onReassignment(T0, null);
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetTopic("t", topic(Assignment.of(List.of(2, 1))), 1)),
+        List.of(new MetadataWrite.SetTopic("t", topic(ReplicaAssignment.of(List.of(2, 1))), 1)),
         lastOutput.writes());
     lastOutput = controller.onTopicWritten("t", 2);
     assertEquals(
@@ -281,7 +277,7 @@ final class ControllerIsrAndReassignmentTest {
         lastOutput.stopReplicas(),
         "the added replica is kept until a new state is stored");
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1, 2), 13)), lastOutput.writes());
+        List.of(new MetadataWrite.SetState(T0, state(1, 7, 1, 2), 13)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 14);
     assertEquals(
         List.of(new StopReplica(3, T0, 7, false), new StopReplica(3, T0, 7, true)),
@@ -301,17 +297,14 @@ final class ControllerIsrAndReassignmentTest {
         controller.start(
             brokers(1, 2, 3),
             List.of(
-                new TopicAssignmentAndPartitionStates(
+                new StoredTopic(
                     "t",
-                    topic(Assignment.of(List.of(1, 2))),
+                    topic(ReplicaAssignment.of(List.of(1, 2))),
                     3,
-                    Map.of(
-                        0,
-                        new TopicAssignmentAndPartitionStates.VersionedState(
-                            state(1, 5, 1, 2, 3), 12)))),
+                    Map.of(0, new StoredTopic.VersionedState(state(1, 5, 1, 2, 3), 12)))),
             Set.of());
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
+        List.of(new MetadataWrite.SetState(T0, state(1, 6, 1, 2), 12)), lastOutput.writes());
     assertEquals(List.of(), lastOutput.stopReplicas());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(
@@ -326,7 +319,7 @@ final class ControllerIsrAndReassignmentTest {
   @Test
   void dropsReassignmentThatExceedsZnodeSizeLimit() {
     start(brokers(1, 2, 3), List.of(1, 2), state(1, 5, 1, 2));
-    controller.onReassignmentZnode(Map.of(T0, List.of(3, 2)));
+    controller.onReassignmentRequest(Map.of(T0, List.of(3, 2)));
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
     // Cancelling the reassignment removes broker 3 from the replicas. The controller holds back
@@ -334,9 +327,8 @@ final class ControllerIsrAndReassignmentTest {
     controller.onReassignment(T0, null);
     assertTrue(controller.onBrokersChanged(brokers(2, 3)).writes().isEmpty());
     assertNull(requestIsrChange(1, 6, 13, 1));
-    lastOutput = controller.onTopicZnodeTooLarge("t");
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2), 13)), lastOutput.writes());
+    lastOutput = controller.onTopicTooLarge("t");
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 7, 2), 13)), lastOutput.writes());
     assertEquals(
         ErrorCode.POLICY_VIOLATION, requireNonNull(controller.reassignmentFailure(T0)).error());
     lastOutput = controller.onStateWritten(T0, 14);
@@ -351,22 +343,21 @@ final class ControllerIsrAndReassignmentTest {
   @Test
   void removesReassignmentRequestIfTopicZnodeWouldBecomeTooLarge() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
-    controller.onReassignmentZnode(Map.of(T0, List.of(2)));
-    lastOutput = controller.onTopicZnodeTooLarge("t");
-    assertEquals(List.of(new ControllerZnodeWrite.SetReassignments(Map.of())), lastOutput.writes());
+    controller.onReassignmentRequest(Map.of(T0, List.of(2)));
+    lastOutput = controller.onTopicTooLarge("t");
+    assertEquals(List.of(new MetadataWrite.SetReassignments(Map.of())), lastOutput.writes());
     assertEquals(List.of(T0), lastOutput.completedWrites());
     assertEquals(Map.of(), controller.reassignments());
   }
 
   @Test
   void rejectsChangeToOngoingReassignmentThatWouldDeleteEveryIsrMember() {
-    Assignment reassigning = new Assignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
-    TopicAssignmentAndPartitionStates.VersionedState state =
-        new TopicAssignmentAndPartitionStates.VersionedState(state(3, 5, 3), 12);
+    ReplicaAssignment reassigning =
+        new ReplicaAssignment(List.of(3, 2, 1), List.of(3, 2), List.of(1));
+    StoredTopic.VersionedState state = new StoredTopic.VersionedState(state(3, 5, 3), 12);
     controller.start(
         brokers(2, 3, 4),
-        List.of(
-            new TopicAssignmentAndPartitionStates("t", topic(reassigning), 3, Map.of(0, state))),
+        List.of(new StoredTopic("t", topic(reassigning), 3, Map.of(0, state))),
         Set.of());
     for (@Nullable List<Integer> target : Arrays.asList(null, List.of(4), List.of(2))) {
       assertEquals(
@@ -390,8 +381,7 @@ final class ControllerIsrAndReassignmentTest {
     assertNull(requestIsrChange(1, 6, 13, 1, 2));
     controller.onBrokersChanged(brokers(1));
     lastOutput = controller.onStateWritten(T0, 14);
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 14)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 7, 1), 14)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(List.of(), lastOutput.writes());
@@ -409,13 +399,11 @@ final class ControllerIsrAndReassignmentTest {
     controller.onStateWritten(T0, 13);
     assertNull(requestIsrChange(1, 6, 13, 1, 2));
     lastOutput = controller.onStateWritten(T0, 14);
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2), 14)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 7, 2), 14)), lastOutput.writes());
     controller.onBrokersChanged(brokers(1));
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(List.of(), lastOutput.stopReplicas());
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 8, 2), 15)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(-1, 8, 2), 15)), lastOutput.writes());
     controller.onStateWritten(T0, 16);
     controller.onBrokersChanged(brokers(1, 2));
     lastOutput = controller.onStateWritten(T0, 17);
@@ -434,7 +422,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onStateWritten(T0, 14);
     lastOutput = controller.onReassignment(T0, null);
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetTopic("t", topic(Assignment.of(List.of(1))), 1)),
+        List.of(new MetadataWrite.SetTopic("t", topic(ReplicaAssignment.of(List.of(1))), 1)),
         lastOutput.writes());
     assertEquals(
         List.of(),
@@ -443,12 +431,10 @@ final class ControllerIsrAndReassignmentTest {
 
     lastOutput = controller.onTopicWritten("t", 2);
     assertEquals(List.of(), lastOutput.stopReplicas());
-    Assignment restored = new Assignment(List.of(1, 4), List.of(), List.of(4));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetTopic("t", topic(restored), 2)), lastOutput.writes());
+    ReplicaAssignment restored = new ReplicaAssignment(List.of(1, 4), List.of(), List.of(4));
+    assertEquals(List.of(new MetadataWrite.SetTopic("t", topic(restored), 2)), lastOutput.writes());
     lastOutput = controller.onTopicWritten("t", 3);
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(4, 7, 4), 14)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(4, 7, 4), 14)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 15);
     assertEquals(
         List.of(new StopReplica(2, T0, 7, false), new StopReplica(2, T0, 7, true)),
@@ -457,8 +443,7 @@ final class ControllerIsrAndReassignmentTest {
     controller.onBrokersChanged(brokers(1, 2, 4));
     assertNull(requestIsrChange(4, 7, 15, 4, 1));
     lastOutput = controller.onStateWritten(T0, 16);
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 16)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 8, 1), 16)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 17);
     assertEquals(
         List.of(new StopReplica(4, T0, 8, false), new StopReplica(4, T0, 8, true)),
@@ -475,22 +460,18 @@ final class ControllerIsrAndReassignmentTest {
     controller.onReassignment(T0, List.of(4, 2));
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
-    controller.onIsrChangeNotification(
-        T0, new TopicAssignmentAndPartitionStates.VersionedState(state(1, 6, 1, 4), 14));
+    controller.onIsrChangeNotification(T0, new StoredTopic.VersionedState(state(1, 6, 1, 4), 14));
     controller.onElection(ElectionType.PREFERRED, List.of(T0));
     controller.onStateWritten(T0, 15);
     controller.onReassignment(T0, null);
     lastOutput = controller.onTopicWritten("t", 2);
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 15)), lastOutput.writes());
-    lastOutput =
-        controller.onStateConflict(
-            T0, new TopicAssignmentAndPartitionStates.VersionedState(state(4, 7, 4), 16));
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 8, 1), 15)), lastOutput.writes());
+    lastOutput = controller.onStateConflict(T0, new StoredTopic.VersionedState(state(4, 7, 4), 16));
     assertEquals(List.of(), lastOutput.stopReplicas());
     assertEquals(
         List.of(
-            new ControllerZnodeWrite.SetTopic(
-                "t", topic(new Assignment(List.of(1, 4), List.of(), List.of(4))), 2)),
+            new MetadataWrite.SetTopic(
+                "t", topic(new ReplicaAssignment(List.of(1, 4), List.of(), List.of(4))), 2)),
         lastOutput.writes());
   }
 
@@ -500,49 +481,45 @@ final class ControllerIsrAndReassignmentTest {
    */
   @Test
   void reassigningSecondPartitionKeepsFirstReassignmentInTopicZnode() {
-    Assignment onBroker1 = Assignment.of(List.of(1));
+    ReplicaAssignment onBroker1 = ReplicaAssignment.of(List.of(1));
     TopicPartition second = new TopicPartition("t", 1);
     controller.start(
         brokers(1, 2),
         List.of(
-            new TopicAssignmentAndPartitionStates(
+            new StoredTopic(
                 "t",
-                new TopicZnode(new TreeMap<>(Map.of(0, onBroker1, 1, onBroker1)), ID),
+                new TopicAssignment(new TreeMap<>(Map.of(0, onBroker1, 1, onBroker1)), ID),
                 0,
                 Map.of())),
         Set.of());
     controller.onReassignment(T0, List.of(2));
     controller.onReassignment(second, List.of(2));
-    Assignment reassigning = new Assignment(List.of(2, 1), List.of(2), List.of(1));
+    ReplicaAssignment reassigning = new ReplicaAssignment(List.of(2, 1), List.of(2), List.of(1));
     assertTrue(
         controller
             .onTopicWritten("t", 1)
             .writes()
             .contains(
-                new ControllerZnodeWrite.SetTopic(
+                new MetadataWrite.SetTopic(
                     "t",
-                    new TopicZnode(new TreeMap<>(Map.of(0, reassigning, 1, reassigning)), ID),
+                    new TopicAssignment(new TreeMap<>(Map.of(0, reassigning, 1, reassigning)), ID),
                     1)));
   }
 
   @Test
   void resumesReassignmentStartedByPreviousController() {
-    Assignment reassigning = new Assignment(List.of(2, 1), List.of(2), List.of(1));
+    ReplicaAssignment reassigning = new ReplicaAssignment(List.of(2, 1), List.of(2), List.of(1));
     lastOutput =
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicAssignmentAndPartitionStates(
+                new StoredTopic(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(
-                        0,
-                        new TopicAssignmentAndPartitionStates.VersionedState(
-                            state(1, 5, 1, 2), 12)))),
+                    Map.of(0, new StoredTopic.VersionedState(state(1, 5, 1, 2), 12)))),
             Set.of());
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
   }
 
   /**
@@ -551,21 +528,18 @@ final class ControllerIsrAndReassignmentTest {
    */
   @Test
   void bumpsLeaderEpochForOngoingReassignmentAfterFailover() {
-    Assignment reassigning = new Assignment(List.of(2, 1), List.of(2), List.of(1));
+    ReplicaAssignment reassigning = new ReplicaAssignment(List.of(2, 1), List.of(2), List.of(1));
     lastOutput =
         controller.start(
             brokers(1, 2),
             List.of(
-                new TopicAssignmentAndPartitionStates(
+                new StoredTopic(
                     "t",
                     topic(reassigning),
                     3,
-                    Map.of(
-                        0,
-                        new TopicAssignmentAndPartitionStates.VersionedState(state(1, 5, 1), 12)))),
+                    Map.of(0, new StoredTopic.VersionedState(state(1, 5, 1), 12)))),
             Set.of());
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 6, 1), 12)), lastOutput.writes());
     lastOutput = controller.onStateWritten(T0, 13);
     assertEquals(Set.of(1, 2), lastOutput.leaderAndIsrUpdates().keySet());
     assertTrue(requireNonNull(lastOutput.leaderAndIsrUpdates().get(2)).get(0).isNew());
@@ -594,19 +568,17 @@ final class ControllerIsrAndReassignmentTest {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     TopicPartition unknown = new TopicPartition("t", 9);
     Map<TopicPartition, List<Integer>> targets = Map.of(T0, List.of(2), unknown, List.of(2));
-    lastOutput = controller.onReassignmentZnode(targets);
+    lastOutput = controller.onReassignmentRequest(targets);
     assertTrue(
-        lastOutput
-            .writes()
-            .contains(new ControllerZnodeWrite.SetReassignments(Map.of(T0, List.of(2)))));
-    assertTrue(controller.onReassignmentZnode(Map.of(T0, List.of(2))).writes().isEmpty());
+        lastOutput.writes().contains(new MetadataWrite.SetReassignments(Map.of(T0, List.of(2)))));
+    assertTrue(controller.onReassignmentRequest(Map.of(T0, List.of(2))).writes().isEmpty());
     controller.onTopicWritten("t", 1);
     controller.onStateWritten(T0, 13);
     requestIsrChange(1, 6, 13, 1, 2);
     controller.onStateWritten(T0, 14);
     controller.onStateWritten(T0, 15);
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetReassignments(Map.of())),
+        List.of(new MetadataWrite.SetReassignments(Map.of())),
         controller.onTopicWritten("t", 2).writes());
   }
 
@@ -616,8 +588,7 @@ final class ControllerIsrAndReassignmentTest {
     lastOutput = controller.onLogDirEvent(1);
     assertEquals(Set.of(1), lastOutput.leaderAndIsrUpdates().keySet());
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, true));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 6, 2), 12)), lastOutput.writes());
     assertEquals(List.of(1), publishedPartition().failedReplicas());
   }
 
@@ -629,29 +600,27 @@ final class ControllerIsrAndReassignmentTest {
   void reelectsReplicaOnceItNoLongerReportsStorageError() {
     start(brokers(1), List.of(1), state(1, 5, 1));
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, true));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 1), 12)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(-1, 6, 1), 12)), lastOutput.writes());
     controller.onStateWritten(T0, 13);
     lastOutput = controller.onLogDirEvent(1);
     assertEquals(Set.of(1), lastOutput.leaderAndIsrUpdates().keySet());
     lastOutput = controller.onLeaderAndIsrResponse(1, Map.of(T0, false));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 13)), lastOutput.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 7, 1), 13)), lastOutput.writes());
   }
 
   private ControllerEventSideEffects lastOutput = new ControllerEventSideEffects();
 
   private void start(
-      Map<Integer, BrokerImage> brokers, List<Integer> replicas, PartitionStateZnode state) {
+      Map<Integer, BrokerImage> brokers, List<Integer> replicas, PartitionState state) {
     lastOutput =
         controller.start(
             brokers,
             List.of(
-                new TopicAssignmentAndPartitionStates(
+                new StoredTopic(
                     "t",
-                    topic(Assignment.of(replicas)),
+                    topic(ReplicaAssignment.of(replicas)),
                     0,
-                    Map.of(0, new TopicAssignmentAndPartitionStates.VersionedState(state, 12)))),
+                    Map.of(0, new StoredTopic.VersionedState(state, 12)))),
             Set.of());
     assertEquals(List.of(), lastOutput.writes());
   }
@@ -693,11 +662,11 @@ final class ControllerIsrAndReassignmentTest {
     return brokers;
   }
 
-  private static PartitionStateZnode state(int leader, int leaderEpoch, Integer... isr) {
-    return new PartitionStateZnode(EPOCH, leader, leaderEpoch, List.of(isr), false);
+  private static PartitionState state(int leader, int leaderEpoch, Integer... isr) {
+    return new PartitionState(EPOCH, leader, leaderEpoch, List.of(isr), false);
   }
 
-  private static TopicZnode topic(Assignment assignment) {
-    return new TopicZnode(new TreeMap<>(Map.of(0, assignment)), ID);
+  private static TopicAssignment topic(ReplicaAssignment assignment) {
+    return new TopicAssignment(new TreeMap<>(Map.of(0, assignment)), ID);
   }
 }

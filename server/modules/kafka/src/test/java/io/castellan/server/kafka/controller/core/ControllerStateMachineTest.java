@@ -12,8 +12,9 @@ import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.Stop
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -51,7 +52,7 @@ final class ControllerStateMachineTest {
     ControllerEventSideEffects output =
         applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(2, 1, 3))))));
     assertEquals(
-        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 0, 2, 1)))),
+        List.of(new MetadataWrite.CreateStates("t", Map.of(0, state(2, 0, 2, 1)))),
         output.writes());
     assertNull(image.topic("t"), "topic must not be visible before it has a leader");
 
@@ -106,23 +107,23 @@ final class ControllerStateMachineTest {
             .writes()
             .isEmpty());
     assertEquals(
-        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 0, 2)))),
+        List.of(new MetadataWrite.CreateStates("t", Map.of(0, state(2, 0, 2)))),
         applyToImage(controller.onBrokersChanged(brokers(1, 2))).writes());
   }
 
   @Test
   void assignsMissingTopicIdBeforeNotifyingBrokers() {
     start(brokers(1), List.of());
-    TopicAssignmentAndPartitionStates old = topic("t", null, Map.of(0, List.of(1)));
+    StoredTopic old = topic("t", null, Map.of(0, List.of(1)));
     ControllerEventSideEffects output = applyToImage(controller.onNewTopics(List.of(old)));
     assertEquals(
         List.of(
-            new ControllerZnodeWrite.SetTopic(
-                "t", new TopicZnode(old.znode().partitions(), ID), 0)),
+            new MetadataWrite.SetTopic(
+                "t", new TopicAssignment(old.assignment().partitions(), ID), 0)),
         output.writes());
     ControllerEventSideEffects afterIdWritten = applyToImage(controller.onTopicWritten("t", 1));
     assertEquals(
-        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(1, 0, 1)))),
+        List.of(new MetadataWrite.CreateStates("t", Map.of(0, state(1, 0, 1)))),
         afterIdWritten.writes());
     assertEquals(ID, firstUpdate(applyToImage(controller.onStateWritten(T0, 0)), 1).topicId());
   }
@@ -134,14 +135,13 @@ final class ControllerStateMachineTest {
     assertTrue(applyToImage(controller.onTopicWritten("t", -1)).writes().isEmpty());
     Uuid otherId = new Uuid(9, 9);
     applyToImage(
-        controller.onTopicChanged("t", topic("t", otherId, Map.of(0, List.of(1))).znode(), 1));
+        controller.onTopicChanged("t", topic("t", otherId, Map.of(0, List.of(1))).assignment(), 1));
     assertEquals(otherId, firstUpdate(applyToImage(controller.onStateWritten(T0, 0)), 1).topicId());
   }
 
   @Test
   void newControllerSendsExistingPartitionStatesWithoutWritingToZooKeeper() {
-    TopicAssignmentAndPartitionStates existing =
-        topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
+    StoredTopic existing = topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12);
     ControllerEventSideEffects output = start(brokers(1, 2), List.of(existing));
     assertTrue(output.writes().isEmpty());
     LeaderAndIsrUpdate update = firstUpdate(output, 2);
@@ -155,7 +155,7 @@ final class ControllerStateMachineTest {
   void electsAnotherIsrMemberWhenLeaderFails() {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 3), 12)));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(3, 6, 3), 12)),
+        List.of(new MetadataWrite.SetState(T0, state(3, 6, 3), 12)),
         applyToImage(controller.onBrokersChanged(brokers(2, 3))).writes());
     assertEquals(1, leader(T0), "new leader must not be published before it is written");
     applyToImage(controller.onStateWritten(T0, 13));
@@ -164,20 +164,18 @@ final class ControllerStateMachineTest {
 
   @Test
   void afterBrokerFailureControllerElectsLeadersBeforeShrinkingIsrs() {
-    TopicAssignmentAndPartitionStates topic =
+    StoredTopic topic =
         topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(2, 1), 2, List.of(1, 2)));
-    Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new TreeMap<>();
+    Map<Integer, StoredTopic.VersionedState> states = new TreeMap<>();
     for (int partition = 0; partition < 3; partition++) {
-      PartitionStateZnode state = state(partition == 1 ? 2 : 1, 5, 1, 2);
-      states.put(partition, new TopicAssignmentAndPartitionStates.VersionedState(state, 12));
+      PartitionState state = state(partition == 1 ? 2 : 1, 5, 1, 2);
+      states.put(partition, new StoredTopic.VersionedState(state, 12));
     }
-    start(
-        brokers(1, 2),
-        List.of(new TopicAssignmentAndPartitionStates("t", topic.znode(), 0, states)));
+    start(brokers(1, 2), List.of(new StoredTopic("t", topic.assignment(), 0, states)));
     assertEquals(
         List.of(1, 0, 2),
         applyToImage(controller.onBrokersChanged(brokers(1))).writes().stream()
-            .map(write -> ((ControllerZnodeWrite.SetState) write).topicPartition().partition())
+            .map(write -> ((MetadataWrite.SetState) write).topicPartition().partition())
             .toList());
   }
 
@@ -185,12 +183,12 @@ final class ControllerStateMachineTest {
   void reelectsLastIsrMemberWhenItsBrokerComesBack() {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 1), 12)),
+        List.of(new MetadataWrite.SetState(T0, state(-1, 6, 1), 12)),
         applyToImage(controller.onBrokersChanged(brokers(2))).writes());
     applyToImage(controller.onStateWritten(T0, 13));
     assertEquals(-1, leader(T0));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1), 13)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 7, 1), 13)),
         applyToImage(controller.onBrokersChanged(brokers(1, 2))).writes());
   }
 
@@ -200,8 +198,7 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     assertEquals(
         List.of(
-            new ControllerZnodeWrite.SetState(
-                T0, new PartitionStateZnode(EPOCH, 2, 6, List.of(2), true), 12)),
+            new MetadataWrite.SetState(T0, new PartitionState(EPOCH, 2, 6, List.of(2), true), 12)),
         applyToImage(controller.onBrokersChanged(brokers(2))).writes());
   }
 
@@ -212,17 +209,17 @@ final class ControllerStateMachineTest {
     start(
         brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 3), 12)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 6, 1, 3), 12)),
         applyToImage(controller.onBrokersChanged(brokers(1, 3))).writes());
     applyToImage(controller.onStateWritten(T0, 13));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 7, 1).withEligible(List.of(3)), 13)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 7, 1).withEligible(List.of(3)), 13)),
         applyToImage(controller.onBrokersChanged(brokers(1))).writes(),
         "only broker 3 is eligible: writes were still acknowledged after broker 2 left");
     applyToImage(controller.onStateWritten(T0, 14));
     minIsr = 1;
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 8, 1), 14)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 8, 1), 14)),
         applyToImage(controller.onTopicConfigChanged("t")).writes(),
         "the ELR is cleared because broker 1 can now acknowledge alone");
   }
@@ -234,7 +231,7 @@ final class ControllerStateMachineTest {
   @Test
   void doesNotElectLastIsrMemberAfterItsUncleanShutdown() {
     minIsr = 2;
-    PartitionStateZnode lastIsrMember = state(1, 5, 1).withEligible(List.of(2, 3));
+    PartitionState lastIsrMember = state(1, 5, 1).withEligible(List.of(2, 3));
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), lastIsrMember, 12)));
     applyToImage(controller.onBrokersChanged(brokers(2, 3)));
     applyToImage(controller.onStateWritten(T0, 13));
@@ -244,8 +241,7 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2, 3);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
     ControllerEventSideEffects output = applyToImage(controller.onBrokersChanged(afterRestart));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 7, 2, 3), 13)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 7, 2, 3), 13)), output.writes());
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
   }
 
@@ -259,26 +255,23 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
     ControllerEventSideEffects output = applyToImage(controller.onBrokersChanged(afterRestart));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(-1, 6, 3), 12)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(-1, 6, 3), 12)), output.writes());
     assertEquals(List.of(T0), output.skippedLeaderCandidates());
     applyToImage(controller.onStateWritten(T0, 13));
     assertEquals(
         List.of(
-            new ControllerZnodeWrite.SetState(
-                T0, new PartitionStateZnode(EPOCH, 1, 7, List.of(1), true), 13)),
+            new MetadataWrite.SetState(T0, new PartitionState(EPOCH, 1, 7, List.of(1), true), 13)),
         applyToImage(controller.onElection(ElectionType.UNCLEAN, List.of(T0))).writes());
   }
 
   @Test
   void electsReplicaThatMayHaveLostDataAsLastResort() {
-    PartitionStateZnode lastIsrMember = state(-1, 5, 1);
+    PartitionState lastIsrMember = state(-1, 5, 1);
     start(brokers(2), List.of(topicWithState("t", List.of(1, 2), lastIsrMember, 12)));
     Map<Integer, BrokerImage> afterRestart = brokers(1, 2);
     afterRestart.put(1, new BrokerImage(1, 999, List.of(), null, true, 1));
     ControllerEventSideEffects output = applyToImage(controller.onBrokersChanged(afterRestart));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
     assertEquals(List.of(), output.skippedLeaderCandidates());
   }
 
@@ -291,11 +284,10 @@ final class ControllerStateMachineTest {
     minIsr = 2;
     Map<Integer, BrokerImage> brokers = brokers(1, 2);
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
-    PartitionStateZnode lastIsrMember = state(1, 5, 1).withEligible(List.of(2));
+    PartitionState lastIsrMember = state(1, 5, 1).withEligible(List.of(2));
     ControllerEventSideEffects output =
         start(brokers, List.of(topicWithState("t", List.of(1, 2), lastIsrMember, 12)));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
   }
 
   /**
@@ -307,8 +299,7 @@ final class ControllerStateMachineTest {
     brokers.put(1, new BrokerImage(1, 101, List.of(), null, true, 1));
     start(brokers, List.of(topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2, 3), 12)));
     ControllerEventSideEffects output = conflict(state(1, 5, 1, 2), 13);
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 13)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 6, 2), 13)), output.writes());
     assertEquals(Map.of(), output.leaderAndIsrUpdates());
   }
 
@@ -322,7 +313,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onReassignment(T0, List.of(1, 3)));
     applyToImage(controller.onTopicWritten("t", 1));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1, 2), 13)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 6, 1, 2), 13)),
         conflict(state(1, 5, 1, 2), 13).writes());
   }
 
@@ -331,14 +322,13 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2, 3), List.of(topicWithState("t", List.of(1, 2, 3), state(2, 5, 2, 1), 12)));
     applyToImage(controller.onElection(ElectionType.PREFERRED, List.of(T0)));
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 2, 1, 3), 13)),
+        List.of(new MetadataWrite.SetState(T0, state(1, 6, 2, 1, 3), 13)),
         conflict(state(2, 5, 2, 1, 3), 13).writes());
   }
 
-  private ControllerEventSideEffects conflict(PartitionStateZnode found, int version) {
+  private ControllerEventSideEffects conflict(PartitionState found, int version) {
     return applyToImage(
-        controller.onStateConflict(
-            T0, new TopicAssignmentAndPartitionStates.VersionedState(found, version)));
+        controller.onStateConflict(T0, new StoredTopic.VersionedState(found, version)));
   }
 
   @Test
@@ -348,7 +338,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onBrokersChanged(brokers(2, 3)));
     assertTrue(applyToImage(controller.onBrokersChanged(brokers(3))).writes().isEmpty());
     assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(3, 7, 3), 13)),
+        List.of(new MetadataWrite.SetState(T0, state(3, 7, 3), 13)),
         applyToImage(controller.onStateWritten(T0, 13)).writes());
   }
 
@@ -357,7 +347,7 @@ final class ControllerStateMachineTest {
     start(brokers(1, 2), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1, 2), 12)));
     applyToImage(controller.onBrokersChanged(brokers(2)));
     assertEquals(
-        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(0, state(2, 6, 2)))),
+        List.of(new MetadataWrite.CreateStates("t", Map.of(0, state(2, 6, 2)))),
         applyToImage(controller.onStateConflict(T0, null)).writes());
     ControllerEventSideEffects written = applyToImage(controller.onStateWritten(T0, 0));
     assertEquals(0, firstUpdate(written, 2).partitionEpoch());
@@ -392,8 +382,7 @@ final class ControllerStateMachineTest {
   void newBrokerReceivesLeaderAndIsrEvenForLeaderlessPartitions() {
     start(brokers(1), List.of(topicWithState("t", List.of(2), state(-1, 5, 2), 12)));
     ControllerEventSideEffects output = applyToImage(controller.onBrokersChanged(brokers(1, 2)));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(2, 6, 2), 12)), output.writes());
     assertEquals(-1, firstUpdate(output, 2).state().leader());
     assertEquals(
         2, firstUpdate(applyToImage(controller.onStateWritten(T0, 13)), 2).state().leader());
@@ -405,8 +394,7 @@ final class ControllerStateMachineTest {
     Map<Integer, BrokerImage> restarted = brokers(1, 2);
     restarted.put(2, new BrokerImage(2, 999, List.of(), null));
     ControllerEventSideEffects output = applyToImage(controller.onBrokersChanged(restarted));
-    assertEquals(
-        List.of(new ControllerZnodeWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
+    assertEquals(List.of(new MetadataWrite.SetState(T0, state(1, 6, 1), 12)), output.writes());
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
   }
 
@@ -416,8 +404,7 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1, 2))))));
     ControllerEventSideEffects output =
         applyToImage(
-            controller.onStateConflict(
-                T0, new TopicAssignmentAndPartitionStates.VersionedState(state(2, 3, 2), 4)));
+            controller.onStateConflict(T0, new StoredTopic.VersionedState(state(2, 3, 2), 4)));
     assertEquals(4, firstUpdate(output, 1).partitionEpoch());
     assertEquals(2, leader(T0));
     assertTrue(output.writes().isEmpty());
@@ -426,11 +413,10 @@ final class ControllerStateMachineTest {
   @Test
   void addsPartitions() {
     start(brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 12)));
-    TopicZnode grown = topic("t", ID, Map.of(0, List.of(1), 1, List.of(1))).znode();
+    TopicAssignment grown = topic("t", ID, Map.of(0, List.of(1), 1, List.of(1))).assignment();
     ControllerEventSideEffects output = applyToImage(controller.onTopicChanged("t", grown, 1));
     assertEquals(
-        List.of(new ControllerZnodeWrite.CreateStates("t", Map.of(1, state(1, 0, 1)))),
-        output.writes());
+        List.of(new MetadataWrite.CreateStates("t", Map.of(1, state(1, 0, 1)))), output.writes());
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
     applyToImage(controller.onStateWritten(new TopicPartition("t", 1), 0));
     assertEquals(2, requireNonNull(image.topic("t")).partitions().size());
@@ -448,7 +434,7 @@ final class ControllerStateMachineTest {
     assertTrue(output.writes().isEmpty());
     assertTrue(applyToImage(controller.onReplicaDeleted(1, T0, true)).writes().isEmpty());
     assertEquals(
-        List.of(new ControllerZnodeWrite.DeleteTopic("t", Set.of(0))),
+        List.of(new MetadataWrite.DeleteTopic("t", Set.of(0))),
         applyToImage(controller.onReplicaDeleted(2, T0, true)).writes());
     applyToImage(controller.onTopicDeleted("t"));
     assertFalse(controller.knowsTopic("t"));
@@ -483,7 +469,7 @@ final class ControllerStateMachineTest {
     assertTrue(afterRestart.leaderAndIsrUpdates().isEmpty());
     assertFalse(controller.isDeletionBlocked("t"));
     assertEquals(
-        List.of(new ControllerZnodeWrite.DeleteTopic("t", Set.of(0))),
+        List.of(new MetadataWrite.DeleteTopic("t", Set.of(0))),
         applyToImage(controller.onReplicaDeleted(3, T0, true)).writes());
   }
 
@@ -493,8 +479,7 @@ final class ControllerStateMachineTest {
    */
   @Test
   void newControllerOmitsPartlyDeletedTopicFromClusterMetadata() {
-    TopicAssignmentAndPartitionStates partlyDeleted =
-        topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
+    StoredTopic partlyDeleted = topicWithState("t", List.of(1, 2, 3), state(1, 5, 1, 2), 12);
     ControllerEventSideEffects output =
         applyToImage(controller.start(brokers(1, 2), List.of(partlyDeleted), Set.of("t")));
     assertTrue(output.leaderAndIsrUpdates().isEmpty());
@@ -513,8 +498,8 @@ final class ControllerStateMachineTest {
     applyToImage(controller.onDeleteRequests(Set.of("t")));
     applyToImage(controller.onReplicaDeleted(1, T0, true));
     assertEquals(
-        List.of(new ControllerZnodeWrite.RemoveDeleteRequest("t")),
-        applyToImage(controller.onTopicZnodesRemoved(Set.of("t"))).writes());
+        List.of(new MetadataWrite.RemoveDeleteRequest("t")),
+        applyToImage(controller.onTopicsRemoved(Set.of("t"))).writes());
     assertFalse(controller.isMarkedForDeletion("t"));
     assertFalse(
         applyToImage(controller.onNewTopics(List.of(topic("t", ID, Map.of(0, List.of(1))))))
@@ -537,11 +522,11 @@ final class ControllerStateMachineTest {
   void revertsPartitionIncreaseOfTopicBeingDeleted() {
     start(brokers(1), List.of(topicWithState("t", List.of(1, 2), state(1, 5, 1), 12)));
     applyToImage(controller.onDeleteRequests(Set.of("t")));
-    TopicZnode grown = topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(1))).znode();
+    TopicAssignment grown = topic("t", ID, Map.of(0, List.of(1, 2), 1, List.of(1))).assignment();
     assertEquals(
         List.of(
-            new ControllerZnodeWrite.SetTopic(
-                "t", topic("t", ID, Map.of(0, List.of(1, 2))).znode(), 5)),
+            new MetadataWrite.SetTopic(
+                "t", topic("t", ID, Map.of(0, List.of(1, 2))).assignment(), 5)),
         applyToImage(controller.onTopicChanged("t", grown, 5)).writes());
   }
 
@@ -549,7 +534,7 @@ final class ControllerStateMachineTest {
   void dropsDeleteRequestForUnknownTopicOrWhenDeletionIsDisabled() {
     start(brokers(1), List.of());
     assertEquals(
-        List.of(new ControllerZnodeWrite.RemoveDeleteRequest("unknown")),
+        List.of(new MetadataWrite.RemoveDeleteRequest("unknown")),
         applyToImage(controller.onDeleteRequests(Set.of("unknown"))).writes());
     ControllerStateMachine deletionDisabled =
         new ControllerStateMachine(
@@ -557,14 +542,14 @@ final class ControllerStateMachineTest {
     ControllerEventSideEffects output =
         deletionDisabled.start(
             brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 1)), Set.of("t"));
-    assertEquals(List.of(new ControllerZnodeWrite.RemoveDeleteRequest("t")), output.writes());
+    assertEquals(List.of(new MetadataWrite.RemoveDeleteRequest("t")), output.writes());
     assertTrue(output.stopReplicas().isEmpty());
   }
 
   @Test
   void deletingTopicZnodeByHandStopsReplicasButKeepsTheirLogs() {
     start(brokers(1), List.of(topicWithState("t", List.of(1), state(1, 5, 1), 12)));
-    ControllerEventSideEffects output = applyToImage(controller.onTopicZnodesRemoved(Set.of("t")));
+    ControllerEventSideEffects output = applyToImage(controller.onTopicsRemoved(Set.of("t")));
     assertEquals(
         List.of(new StopReplica(1, T0, ControllerStateMachine.EPOCH_DURING_DELETE, false)),
         output.stopReplicas());
@@ -572,7 +557,7 @@ final class ControllerStateMachineTest {
   }
 
   private ControllerEventSideEffects start(
-      Map<Integer, BrokerImage> brokers, List<TopicAssignmentAndPartitionStates> topics) {
+      Map<Integer, BrokerImage> brokers, List<StoredTopic> topics) {
     return applyToImage(controller.start(brokers, topics, Set.of()));
   }
 
@@ -599,25 +584,21 @@ final class ControllerStateMachineTest {
     return brokers;
   }
 
-  private static PartitionStateZnode state(int leader, int leaderEpoch, Integer... isr) {
-    return new PartitionStateZnode(EPOCH, leader, leaderEpoch, List.of(isr), false);
+  private static PartitionState state(int leader, int leaderEpoch, Integer... isr) {
+    return new PartitionState(EPOCH, leader, leaderEpoch, List.of(isr), false);
   }
 
-  private static TopicAssignmentAndPartitionStates topic(
+  private static StoredTopic topic(
       String name, @Nullable Uuid id, Map<Integer, List<Integer>> replicas) {
-    Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
-    replicas.forEach((n, ids) -> partitions.put(n, TopicZnode.Assignment.of(ids)));
-    return new TopicAssignmentAndPartitionStates(
-        name, new TopicZnode(new TreeMap<>(partitions), id), 0, Map.of());
+    Map<Integer, ReplicaAssignment> partitions = new TreeMap<>();
+    replicas.forEach((n, ids) -> partitions.put(n, ReplicaAssignment.of(ids)));
+    return new StoredTopic(name, new TopicAssignment(new TreeMap<>(partitions), id), 0, Map.of());
   }
 
-  private static TopicAssignmentAndPartitionStates topicWithState(
-      String name, List<Integer> replicas, PartitionStateZnode state, int version) {
-    TopicAssignmentAndPartitionStates topic = topic(name, ID, Map.of(0, replicas));
-    return new TopicAssignmentAndPartitionStates(
-        name,
-        topic.znode(),
-        0,
-        Map.of(0, new TopicAssignmentAndPartitionStates.VersionedState(state, version)));
+  private static StoredTopic topicWithState(
+      String name, List<Integer> replicas, PartitionState state, int version) {
+    StoredTopic topic = topic(name, ID, Map.of(0, replicas));
+    return new StoredTopic(
+        name, topic.assignment(), 0, Map.of(0, new StoredTopic.VersionedState(state, version)));
   }
 }

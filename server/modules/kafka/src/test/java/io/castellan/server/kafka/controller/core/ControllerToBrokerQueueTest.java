@@ -7,8 +7,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
@@ -164,7 +164,7 @@ final class ControllerToBrokerQueueTest {
     return new LeaderAndIsrUpdate(
         partition,
         Uuid.ZERO,
-        new PartitionStateZnode(1, 1, epoch, List.of(1), false),
+        new PartitionState(1, 1, epoch, List.of(1), false),
         epoch,
         List.of(1),
         List.of(),

@@ -6,9 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -88,15 +89,14 @@ final class ControllerToBrokerQueuesTest {
   }
 
   /** Returns a topic with replicas on all three brokers, led by broker 1. */
-  private static TopicAssignmentAndPartitionStates topic() {
-    TreeMap<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
-    Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> states = new HashMap<>();
-    PartitionStateZnode state = new PartitionStateZnode(6, 1, 5, List.of(1), false);
+  private static StoredTopic topic() {
+    TreeMap<Integer, ReplicaAssignment> partitions = new TreeMap<>();
+    Map<Integer, StoredTopic.VersionedState> states = new HashMap<>();
+    PartitionState state = new PartitionState(6, 1, 5, List.of(1), false);
     for (int i = 0; i < PARTITIONS; i++) {
-      partitions.put(i, TopicZnode.Assignment.of(List.of(1, 2, 3)));
-      states.put(i, new TopicAssignmentAndPartitionStates.VersionedState(state, 12));
+      partitions.put(i, ReplicaAssignment.of(List.of(1, 2, 3)));
+      states.put(i, new StoredTopic.VersionedState(state, 12));
     }
-    return new TopicAssignmentAndPartitionStates(
-        "t", new TopicZnode(partitions, new Uuid(1, 2)), 0, states);
+    return new StoredTopic("t", new TopicAssignment(partitions, new Uuid(1, 2)), 0, states);
   }
 }

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.PartitionImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -21,9 +21,9 @@ final class KafkaClusterSimulationInvariants {
   /** Checks the invariants of a partition state that the controller is writing to ZooKeeper. */
   void onState(
       TopicPartition partition,
-      TopicZnode.@Nullable Assignment assignment,
-      TopicAssignmentAndPartitionStates.@Nullable VersionedState before,
-      PartitionStateZnode state) {
+      @Nullable ReplicaAssignment assignment,
+      StoredTopic.@Nullable VersionedState before,
+      PartitionState state) {
     check(assignment != null, partition + " has a state but no topic");
     check(!state.isr().isEmpty(), partition + " has an empty ISR");
     check(new HashSet<>(state.isr()).size() == state.isr().size(), partition + " " + state);

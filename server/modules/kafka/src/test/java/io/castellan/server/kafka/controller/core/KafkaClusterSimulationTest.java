@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
@@ -175,14 +176,14 @@ final class KafkaClusterSimulationTest {
     private void cutPower(SimulatedBroker victim) {
       if (brokers.values().stream().noneMatch(SimulatedBroker::hasPossibleDataLoss)
           && zooKeeper.states.values().stream()
-              .map(TopicAssignmentAndPartitionStates.VersionedState::state)
+              .map(StoredTopic.VersionedState::state)
               .allMatch(state -> hasOtherSafeReplica(state, victim.id))) {
         victim.losePower();
         scheduler.schedule(1, 600, victim::start);
       }
     }
 
-    private static boolean hasOtherSafeReplica(PartitionStateZnode state, int broker) {
+    private static boolean hasOtherSafeReplica(PartitionState state, int broker) {
       return Stream.concat(state.isr().stream(), state.eligible().stream())
           .anyMatch(id -> id != broker);
     }
@@ -194,7 +195,7 @@ final class KafkaClusterSimulationTest {
         return;
       }
       var reassignment = controller.stateMachine.reassignments().entrySet().iterator().next();
-      TopicZnode.Assignment assignment = reassignment.getValue();
+      ReplicaAssignment assignment = reassignment.getValue();
       List<Integer> originalReplicas = new ArrayList<>(assignment.replicas());
       originalReplicas.removeAll(assignment.adding());
       SimulatedBroker victim = requireNonNull(brokers.get(originalReplicas.get(0)));
@@ -221,15 +222,15 @@ final class KafkaClusterSimulationTest {
     }
 
     private void createTopic() {
-      Map<Integer, TopicZnode.Assignment> partitions = new TreeMap<>();
+      Map<Integer, ReplicaAssignment> partitions = new TreeMap<>();
       for (int partition = 0; partition < 2; partition++) {
-        partitions.put(partition, TopicZnode.Assignment.of(randomReplicas()));
+        partitions.put(partition, ReplicaAssignment.of(randomReplicas()));
       }
       // Topic names are reused, so that the simulation detects any state of a deleted topic that
       // leaks into a new topic with the same name.
       String name = "t" + ++createdTopicCount % 3;
       Uuid id = new Uuid(9, zooKeeper.nextZxid());
-      if (zooKeeper.createTopic(name, new TopicZnode(new TreeMap<>(partitions), id))) {
+      if (zooKeeper.createTopic(name, new TopicAssignment(new TreeMap<>(partitions), id))) {
         for (int number : partitions.keySet()) {
           TopicPartition partition = new TopicPartition(name, number);
           producers.add(new SimulatedIdempotentProducer(scheduler, partition, id, brokers));
@@ -288,21 +289,20 @@ final class KafkaClusterSimulationTest {
     }
 
     private @Nullable SimulatedPartitionReplica leaderOf(TopicPartition partition) {
-      TopicAssignmentAndPartitionStates.VersionedState stored = zooKeeper.states.get(partition);
+      StoredTopic.VersionedState stored = zooKeeper.states.get(partition);
       SimulatedBroker leader = stored == null ? null : brokers.get(stored.state().leader());
       return leader == null ? null : leader.replicas().get(partition);
     }
 
-    private void assertConverged(String name, TopicAssignmentAndPartitionStates topic) {
+    private void assertConverged(String name, StoredTopic topic) {
       topic
-          .znode()
+          .assignment()
           .partitions()
           .forEach(
               (number, assignment) -> {
                 TopicPartition partition = new TopicPartition(name, number);
-                TopicAssignmentAndPartitionStates.VersionedState stored =
-                    zooKeeper.states.get(partition);
-                PartitionStateZnode state =
+                StoredTopic.VersionedState stored = zooKeeper.states.get(partition);
+                PartitionState state =
                     requireNonNull(stored, partition + " never had a leader").state();
                 check(
                     !assignment.isBeingReassigned(),

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.controller.core;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -20,7 +20,7 @@ final class PartitionLeaderElectionTest {
       for (List<Integer> notShuttingDown : subsets()) {
         PartitionLeaderElection election =
             new PartitionLeaderElection(REPLICAS, online::contains, notShuttingDown::contains, 5);
-        for (PartitionStateZnode state : states()) {
+        for (PartitionState state : states()) {
           if (election.isStable(state)) {
             stableCount++;
             for (int minIsr = 1; minIsr <= 4; minIsr++) {
@@ -39,7 +39,7 @@ final class PartitionLeaderElectionTest {
     PartitionLeaderElection election =
         new PartitionLeaderElection(REPLICAS, id -> true, id -> true, 5);
     for (int leader : REPLICAS) {
-      assertTrue(election.isStable(new PartitionStateZnode(1, leader, 3, List.of(0, 1, 2), true)));
+      assertTrue(election.isStable(new PartitionState(1, leader, 3, List.of(0, 1, 2), true)));
     }
   }
 
@@ -47,24 +47,24 @@ final class PartitionLeaderElectionTest {
    * Applies the leader election and ISR rules to a partition state, as the controller does when no
    * requested election or leader epoch bump is pending.
    */
-  private static PartitionStateZnode applyAllRules(
-      PartitionLeaderElection election, PartitionStateZnode state, int minIsr) {
-    PartitionStateZnode withCurrentElr =
+  private static PartitionState applyAllRules(
+      PartitionLeaderElection election, PartitionState state, int minIsr) {
+    PartitionState withCurrentElr =
         state.withEligible(election.eligibleLeaderReplicas(state, state, minIsr, Set.of()));
-    PartitionStateZnode next =
+    PartitionState next =
         election.removeOfflineReplicas(
             election.excludeDataLossSuspects(withCurrentElr, Set.of()), true);
     return next.withEligible(
         election.eligibleLeaderReplicas(withCurrentElr, next, minIsr, Set.of()));
   }
 
-  private static List<PartitionStateZnode> states() {
-    List<PartitionStateZnode> states = new ArrayList<>();
+  private static List<PartitionState> states() {
+    List<PartitionState> states = new ArrayList<>();
     for (List<Integer> isr : subsets()) {
       for (List<Integer> eligible : subsets()) {
         for (int leader = -1; leader < REPLICAS.size(); leader++) {
-          states.add(new PartitionStateZnode(1, leader, 3, isr, false, eligible));
-          states.add(new PartitionStateZnode(1, leader, 3, isr, true, eligible));
+          states.add(new PartitionState(1, leader, 3, isr, false, eligible));
+          states.add(new PartitionState(1, leader, 3, isr, true, eligible));
         }
       }
     }

@@ -3,11 +3,11 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
+import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.InMemoryReplicaLog;
 import io.castellan.server.kafka.replication.core.IsrChange;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -490,7 +490,7 @@ final class SimulatedBroker {
             return;
           }
           scheduler.trace("broker " + id + " got " + result + " for " + change);
-          PartitionStateZnode state = result.state();
+          PartitionState state = result.state();
           if (legacy && result.error() != ErrorCode.NONE) {
             replica.isrChangeAttempts++;
           } else if (result.error() == ErrorCode.NONE && state != null && state.leader() == id) {

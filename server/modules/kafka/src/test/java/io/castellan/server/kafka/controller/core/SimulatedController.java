@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -62,9 +62,7 @@ final class SimulatedController {
   }
 
   private record ClusterSnapshot(
-      Map<Integer, BrokerImage> brokers,
-      List<TopicAssignmentAndPartitionStates> topics,
-      Set<String> deletions) {}
+      Map<Integer, BrokerImage> brokers, List<StoredTopic> topics, Set<String> deletions) {}
 
   void start() {
     session.call(
@@ -118,7 +116,7 @@ final class SimulatedController {
     session.call(
         () -> zooKeeper.read(zooKeeper.topicNames()),
         topics -> {
-          List<TopicAssignmentAndPartitionStates> newTopics = new ArrayList<>(topics);
+          List<StoredTopic> newTopics = new ArrayList<>(topics);
           newTopics.removeIf(topic -> stateMachine.knowsTopic(topic.name()));
           execute(stateMachine.onNewTopics(newTopics));
           onEvent("deletions");
@@ -130,7 +128,7 @@ final class SimulatedController {
         () -> zooKeeper.topics.get(name),
         topic -> {
           if (topic != null) {
-            execute(stateMachine.onTopicChanged(name, topic.znode(), topic.version()));
+            execute(stateMachine.onTopicChanged(name, topic.assignment(), topic.version()));
           }
         });
   }
@@ -248,26 +246,26 @@ final class SimulatedController {
     }
   }
 
-  private void write(List<ControllerZnodeWrite> writes) {
-    List<ControllerZnodeWrite.SetState> sets = new ArrayList<>();
-    for (ControllerZnodeWrite write : writes) {
-      if (write instanceof ControllerZnodeWrite.SetState set) {
+  private void write(List<MetadataWrite> writes) {
+    List<MetadataWrite.SetState> sets = new ArrayList<>();
+    for (MetadataWrite write : writes) {
+      if (write instanceof MetadataWrite.SetState set) {
         sets.add(set);
-      } else if (write instanceof ControllerZnodeWrite.CreateStates create) {
+      } else if (write instanceof MetadataWrite.CreateStates create) {
         create
             .states()
             .forEach(
                 (number, state) -> createState(new TopicPartition(create.topic(), number), state));
-      } else if (write instanceof ControllerZnodeWrite.SetTopic set) {
+      } else if (write instanceof MetadataWrite.SetTopic set) {
         fencedWrite(
-            () -> zooKeeper.setTopic(set.topic(), set.znode(), set.version()),
+            () -> zooKeeper.setTopic(set.topic(), set.assignment(), set.version()),
             version -> {
               execute(stateMachine.onTopicWritten(set.topic(), version));
               if (version < 0) {
                 readTopic(set.topic());
               }
             });
-      } else if (write instanceof ControllerZnodeWrite.DeleteTopic delete) {
+      } else if (write instanceof MetadataWrite.DeleteTopic delete) {
         fencedWrite(
             () -> {
               zooKeeper.deleteTopic(delete.topic());
@@ -277,7 +275,7 @@ final class SimulatedController {
               execute(stateMachine.onTopicDeleted(delete.topic()));
               readTopics();
             });
-      } else if (write instanceof ControllerZnodeWrite.RemoveDeleteRequest remove) {
+      } else if (write instanceof MetadataWrite.RemoveDeleteRequest remove) {
         fencedWrite(() -> zooKeeper.deleteRequests.remove(remove.topic()), done -> {});
       }
     }
@@ -286,7 +284,7 @@ final class SimulatedController {
     }
   }
 
-  private void setStates(List<ControllerZnodeWrite.SetState> sets) {
+  private void setStates(List<MetadataWrite.SetState> sets) {
     if (scheduler.injectedBug == KafkaSimulationInjectedBug.NOTIFIES_BEFORE_WRITE) {
       Map<TopicPartition, Integer> versions = new HashMap<>();
       sets.forEach(set -> versions.put(set.topicPartition(), set.version() + 1));
@@ -307,7 +305,7 @@ final class SimulatedController {
         });
   }
 
-  private void createState(TopicPartition partition, PartitionStateZnode state) {
+  private void createState(TopicPartition partition, PartitionState state) {
     fencedWrite(
         () -> zooKeeper.create(partition, state),
         created -> {

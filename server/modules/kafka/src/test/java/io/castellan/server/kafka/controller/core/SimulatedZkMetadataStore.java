@@ -2,8 +2,8 @@ package io.castellan.server.kafka.controller.core;
 
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.BrokerImage;
-import io.castellan.server.kafka.zk.data.PartitionStateZnode;
-import io.castellan.server.kafka.zk.data.TopicZnode;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -20,9 +20,8 @@ final class SimulatedZkMetadataStore {
   final SimulationEventScheduler scheduler;
   final KafkaClusterSimulationInvariants invariants;
   final Map<Integer, BrokerImage> brokers = new TreeMap<>();
-  final Map<String, TopicAssignmentAndPartitionStates> topics = new TreeMap<>();
-  final Map<TopicPartition, TopicAssignmentAndPartitionStates.VersionedState> states =
-      new HashMap<>();
+  final Map<String, StoredTopic> topics = new TreeMap<>();
+  final Map<TopicPartition, StoredTopic.VersionedState> states = new HashMap<>();
   final Set<String> deleteRequests = new TreeSet<>();
   int controllerEpoch;
   int controller = -1;
@@ -139,22 +138,22 @@ final class SimulatedZkMetadataStore {
    * Applies conditional writes atomically. Returns the new versions, or an empty map on a version
    * conflict.
    */
-  Map<TopicPartition, Integer> write(List<ControllerZnodeWrite.SetState> sets) {
-    for (ControllerZnodeWrite.SetState set : sets) {
-      TopicAssignmentAndPartitionStates.VersionedState existing = states.get(set.topicPartition());
+  Map<TopicPartition, Integer> write(List<MetadataWrite.SetState> sets) {
+    for (MetadataWrite.SetState set : sets) {
+      StoredTopic.VersionedState existing = states.get(set.topicPartition());
       if (existing == null || existing.version() != set.version()) {
         return Map.of();
       }
     }
     Map<TopicPartition, Integer> versions = new HashMap<>();
-    for (ControllerZnodeWrite.SetState set : sets) {
+    for (MetadataWrite.SetState set : sets) {
       put(set.topicPartition(), set.state(), set.version() + 1);
       versions.put(set.topicPartition(), set.version() + 1);
     }
     return versions;
   }
 
-  boolean create(TopicPartition partition, PartitionStateZnode state) {
+  boolean create(TopicPartition partition, PartitionState state) {
     if (states.containsKey(partition) || !topics.containsKey(partition.topic())) {
       return false;
     }
@@ -162,31 +161,30 @@ final class SimulatedZkMetadataStore {
     return true;
   }
 
-  private void put(TopicPartition partition, PartitionStateZnode state, int version) {
-    TopicAssignmentAndPartitionStates topic = topics.get(partition.topic());
+  private void put(TopicPartition partition, PartitionState state, int version) {
+    StoredTopic topic = topics.get(partition.topic());
     invariants.onState(
         partition,
-        topic == null ? null : topic.znode().partitions().get(partition.partition()),
+        topic == null ? null : topic.assignment().partitions().get(partition.partition()),
         states.get(partition),
         state);
-    states.put(partition, new TopicAssignmentAndPartitionStates.VersionedState(state, version));
+    states.put(partition, new StoredTopic.VersionedState(state, version));
     scheduler.trace(partition + " is " + state + " version " + version);
   }
 
-  int setTopic(String name, TopicZnode znode, int version) {
-    TopicAssignmentAndPartitionStates existing = topics.get(name);
+  int setTopic(String name, TopicAssignment znode, int version) {
+    StoredTopic existing = topics.get(name);
     if (existing == null || existing.version() != version) {
       return -1;
     }
-    topics.put(name, new TopicAssignmentAndPartitionStates(name, znode, version + 1, Map.of()));
+    topics.put(name, new StoredTopic(name, znode, version + 1, Map.of()));
     notifyWatchers(name);
     return version + 1;
   }
 
   /** Creates a topic and returns true, or returns false if it exists. */
-  boolean createTopic(String name, TopicZnode znode) {
-    if (topics.putIfAbsent(name, new TopicAssignmentAndPartitionStates(name, znode, 0, Map.of()))
-        != null) {
+  boolean createTopic(String name, TopicAssignment znode) {
+    if (topics.putIfAbsent(name, new StoredTopic(name, znode, 0, Map.of())) != null) {
       return false;
     }
     scheduler.trace("topic " + name + " is " + znode);
@@ -202,23 +200,19 @@ final class SimulatedZkMetadataStore {
     notifyWatchers("topics");
   }
 
-  List<TopicAssignmentAndPartitionStates> read(Set<String> names) {
-    List<TopicAssignmentAndPartitionStates> found = new ArrayList<>();
+  List<StoredTopic> read(Set<String> names) {
+    List<StoredTopic> found = new ArrayList<>();
     for (String name : names) {
-      TopicAssignmentAndPartitionStates topic = topics.get(name);
+      StoredTopic topic = topics.get(name);
       if (topic != null) {
-        Map<Integer, TopicAssignmentAndPartitionStates.VersionedState> partitionStates =
-            new HashMap<>();
-        for (int partition : topic.znode().partitions().keySet()) {
-          TopicAssignmentAndPartitionStates.VersionedState state =
-              states.get(new TopicPartition(name, partition));
+        Map<Integer, StoredTopic.VersionedState> partitionStates = new HashMap<>();
+        for (int partition : topic.assignment().partitions().keySet()) {
+          StoredTopic.VersionedState state = states.get(new TopicPartition(name, partition));
           if (state != null) {
             partitionStates.put(partition, state);
           }
         }
-        found.add(
-            new TopicAssignmentAndPartitionStates(
-                name, topic.znode(), topic.version(), partitionStates));
+        found.add(new StoredTopic(name, topic.assignment(), topic.version(), partitionStates));
       }
     }
     return found;

@@ -10,9 +10,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
-import io.castellan.server.kafka.controller.RegisteredBrokerFixture;
 import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
-import io.castellan.server.kafka.zk.store.ZkEntityConfigAdmin;
+import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
+import io.castellan.server.kafka.zk.store.ZkConfigStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -131,7 +131,7 @@ final class AlterBrokerConfigsTest {
 
   private void store(Map<String, String> settings) throws Exception {
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
-    ZkEntityConfigAdmin admin = fixture.lifecycle().zkStores().entityAdmin();
+    ZkConfigStore admin = fixture.lifecycle().store().configs();
     String path = "brokers/" + BrokerConfigLayers.DEFAULT_NAME;
     admin.read(
         path,

@@ -10,6 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.FeatureRange;
+import io.castellan.server.kafka.metadata.PartitionState;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.metadata.TopicAssignment;
 import io.castellan.server.kafka.security.DelegationToken;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -88,7 +93,7 @@ final class KafkaZnodeFormatsTest {
             bytes(
                 "{\"version\":7,\"endpoints\":[\"A://h:1\"],\"novelty\":{\"x\":[1,{}]},"
                     + "\"features\":{\"f\":{\"min_version\":1,\"max_version\":3}}}"));
-    assertEquals(Map.of("f", new BrokerZnode.FeatureRange(1, 3)), later.features());
+    assertEquals(Map.of("f", new FeatureRange(1, 3)), later.features());
     assertThrows(
         MalformedKafkaZnodeException.class, () -> BrokerZnode.decode(1, bytes("{\"version\":0}")));
   }
@@ -98,18 +103,18 @@ final class KafkaZnodeFormatsTest {
     String apacheJson =
         "{\"partitions\":{\"0\":[1,2],\"1\":[2,1]},\"topic_id\":\"XUo1m4xNSOWSw1kmZuIfKw\","
             + "\"adding_replicas\":{},\"removing_replicas\":{},\"version\":3}";
-    TopicZnode topic = TopicZnode.decode("t", bytes(apacheJson));
+    TopicAssignment topic = TopicZnode.decode("t", bytes(apacheJson));
     assertEquals(Uuid.parse("XUo1m4xNSOWSw1kmZuIfKw"), topic.topicId());
     assertEquals(List.of(2, 1), requireNonNull(topic.partitions().get(1)).replicas());
-    assertEquals(apacheJson, text(topic.encode()));
+    assertEquals(apacheJson, text(TopicZnode.encode(topic)));
     assertEquals(
         apacheJson.replace("\"topic_id\":\"XUo1m4xNSOWSw1kmZuIfKw\",", ""),
-        text(new TopicZnode(topic.partitions(), null).encode()));
+        text(TopicZnode.encode(new TopicAssignment(topic.partitions(), null))));
   }
 
   @Test
   void decodesVersion1TopicsAndOngoingReassignments() {
-    TopicZnode v1 =
+    TopicAssignment v1 =
         TopicZnode.decode("t", bytes("{\"version\":1,\"partitions\":{\"1\":[0],\"0\":[0]}}"));
     assertNull(v1.topicId());
     assertEquals(List.of(0, 1), List.copyOf(v1.partitions().keySet()));
@@ -117,31 +122,34 @@ final class KafkaZnodeFormatsTest {
     String reassigning =
         "{\"partitions\":{\"0\":[3,1,2]},\"adding_replicas\":{\"0\":[3]},"
             + "\"removing_replicas\":{\"0\":[2]},\"version\":3}";
-    TopicZnode v3 = TopicZnode.decode("t", bytes(reassigning));
+    TopicAssignment v3 = TopicZnode.decode("t", bytes(reassigning));
     assertEquals(
-        new TopicZnode.Assignment(List.of(3, 1, 2), List.of(3), List.of(2)),
-        v3.partitions().get(0));
-    assertEquals(reassigning, text(v3.encode()));
+        new ReplicaAssignment(List.of(3, 1, 2), List.of(3), List.of(2)), v3.partitions().get(0));
+    assertEquals(reassigning, text(TopicZnode.encode(v3)));
   }
 
   @Test
   void encodesPartitionStateLikeApacheKafka() {
     String apacheJson =
         "{\"controller_epoch\":1,\"leader\":2,\"version\":1,\"leader_epoch\":0,\"isr\":[2,1]}";
-    PartitionStateZnode state = PartitionStateZnode.decode("t", 0, bytes(apacheJson));
-    assertEquals(new PartitionStateZnode(1, 2, 0, List.of(2, 1), false), state);
-    assertEquals(apacheJson, text(state.encode(V39)));
+    PartitionState state = PartitionStateZnode.decode("t", 0, bytes(apacheJson));
+    assertEquals(new PartitionState(1, 2, 0, List.of(2, 1), false), state);
+    assertEquals(apacheJson, text(PartitionStateZnode.encode(state, V39)));
     assertEquals("/brokers/topics/t/partitions/3/state", PartitionStateZnode.path("t", 3));
-    PartitionStateZnode recovering = new PartitionStateZnode(1, 2, 5, List.of(2), true);
-    assertEquals(recovering, PartitionStateZnode.decode("t", 0, recovering.encode(V39)));
+    PartitionState recovering = new PartitionState(1, 2, 5, List.of(2), true);
+    assertEquals(
+        recovering,
+        PartitionStateZnode.decode("t", 0, PartitionStateZnode.encode(recovering, V39)));
     assertFalse(
-        PartitionStateZnode.decode("t", 0, recovering.encode(KafkaZnodeSchemaVersions.of("3.1")))
+        PartitionStateZnode.decode(
+                "t", 0, PartitionStateZnode.encode(recovering, KafkaZnodeSchemaVersions.of("3.1")))
             .recovering());
-    PartitionStateZnode withElr = state.withIsr(List.of(2)).withEligible(List.of(1, 3));
+    PartitionState withElr = state.withIsr(List.of(2)).withEligible(List.of(1, 3));
     assertEquals(
         apacheJson.replace("[2,1]}", "[2],\"eligible_leader_replicas\":[1,3]}"),
-        text(withElr.encode(V39)));
-    assertEquals(withElr, PartitionStateZnode.decode("t", 0, withElr.encode(V39)));
+        text(PartitionStateZnode.encode(withElr, V39)));
+    assertEquals(
+        withElr, PartitionStateZnode.decode("t", 0, PartitionStateZnode.encode(withElr, V39)));
   }
 
   @Test

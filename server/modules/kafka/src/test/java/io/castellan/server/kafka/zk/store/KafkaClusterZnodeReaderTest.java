@@ -3,7 +3,7 @@ package io.castellan.server.kafka.zk.store;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.kafka.controller.BrokerMembershipTestBase;
+import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;

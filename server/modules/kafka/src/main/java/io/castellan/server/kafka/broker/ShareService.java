@@ -1,0 +1,194 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ShareStateSettings;
+import io.castellan.server.kafka.admin.AutoTopicCreationManager;
+import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
+import io.castellan.server.kafka.admin.ValidatedNewTopic;
+import io.castellan.server.kafka.coordinator.CoordinatorLog;
+import io.castellan.server.kafka.coordinator.CoordinatorRouter;
+import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
+import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
+import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
+import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
+import io.castellan.server.kafka.share.runtime.DeadLetterBatchSender;
+import io.castellan.server.kafka.share.runtime.DeadLetterTopicManager;
+import io.castellan.server.kafka.share.runtime.DeadLetterTopicProducer;
+import io.castellan.server.kafka.share.runtime.DefaultShareStatePersister;
+import io.castellan.server.kafka.share.runtime.PartitionHighWatermarkLookup;
+import io.castellan.server.kafka.share.runtime.RemoteShareCoordinatorClient;
+import io.castellan.server.kafka.share.runtime.ShareGroupStateTopicPruner;
+import io.castellan.server.kafka.share.runtime.SharePartitionManager;
+import io.castellan.server.kafka.share.runtime.ShareStatePersister;
+import io.castellan.server.kafka.store.TopicStore;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.lane.LaneGroup;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/**
+ * Creates and wires the share partition manager and the share coordinator. Share group membership
+ * is handled by the group coordinator.
+ */
+final class ShareService implements AutoCloseable {
+  private static final int CONNECT_TIMEOUT_MS = 10_000;
+  private static final int MAX_RESPONSE_BYTES = 16 * 1024 * 1024;
+  private static final int CREATION_BACKOFF_MS = 5_000;
+
+  private final CoordinatorRuntime<ShareCoordinatorShard> runtime;
+  private final CoordinatorRouter<ShareCoordinatorShard> shards;
+  private final PerBrokerClientCache<RemoteShareCoordinatorClient> stateClients;
+  private final PerBrokerClientCache<BrokerClient> brokerClients;
+  private final ShareStatePersister store;
+  private final SharePartitionManager sharePartitionManager;
+  private final PartitionHighWatermarkLookup logEnds;
+
+  /**
+   * Creates the share coordinator and the share partition manager.
+   *
+   * @param sharePartitionLanes the lanes of the share partitions, not yet started; closed with this
+   *     object
+   */
+  ShareService(
+      BrokerConfig config,
+      CoordinatorRuntimeManager host,
+      ShareGroupConfigProvider groupConfigs,
+      LaneGroup sharePartitionLanes,
+      TopicStore topicStore,
+      InterBrokerTransport interBroker) {
+    MetadataCache metadataCache = host.metadataCache();
+    HostedPartitionRegistry partitions = host.partitions();
+    ShareStateSettings state = config.shareState();
+    CoordinatorLog log =
+        new PartitionBackedCoordinatorLog(
+            ShareGroupStateTopic.NAME,
+            partitions,
+            PartitionAppendRequest.ACKS_ALL,
+            state.writeTimeoutMs(),
+            state.loadBufferBytes());
+    this.runtime =
+        host.createRuntime(
+            ShareGroupStateTopic.NAME,
+            () ->
+                new ShareCoordinatorShard(
+                    state.updatesPerSnapshot(), host.state(), host.loadGuard()),
+            log,
+            Objects.requireNonNull(Compression.ofId(state.compressionCodec())));
+    this.shards =
+        new CoordinatorRouter<>(runtime, () -> host.partitionCount(ShareGroupStateTopic.NAME));
+    BrokerClientConfig clientConfig =
+        new BrokerClientConfig(
+            "share-groups", CONNECT_TIMEOUT_MS, 2 * state.writeTimeoutMs(), MAX_RESPONSE_BYTES);
+
+    this.stateClients =
+        interBroker.perBroker(
+            clientConfig, (client, loop) -> new RemoteShareCoordinatorClient(client));
+    this.brokerClients = interBroker.perBroker(clientConfig);
+    AutoTopicCreationManager autoTopicCreation =
+        new AutoTopicCreationManager(metadataCache, topicStore, config);
+    this.store =
+        new DefaultShareStatePersister(
+            shards,
+            metadataCache::image,
+            metadataCache::brokerId,
+            stateClients,
+            () -> autoTopicCreation.create(ShareGroupStateTopic.NAME));
+    StreamsInternalTopicCreator topicCreator =
+        new StreamsInternalTopicCreator(
+            metadataCache, topicStore, config, host.maintenanceLane().clock());
+    DeadLetterTopicManager deadLetterTopics =
+        new DeadLetterTopicManager(
+            groupConfigs::deadLetterTopics,
+            metadataCache::image,
+            new DeadLetterTopicManager.TopicOperations() {
+              @Override
+              public void create(String name) {
+                topicCreator.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS);
+              }
+
+              @Override
+              public void loadConfig(String name, Runnable callback) {
+                topicStore.loadConfigs(List.of(name), callback);
+              }
+            });
+    DeadLetterTopicProducer deadLetters =
+        new DeadLetterTopicProducer(
+            groupConfigs::deadLetterConfig,
+            deadLetterTopics,
+            new DeadLetterBatchSender(metadataCache::image, partitions, brokerClients),
+            host.anyLane(),
+            BlockingTaskThreadPools.cpu());
+    this.logEnds =
+        new PartitionHighWatermarkLookup(partitions, metadataCache::image, brokerClients);
+    this.sharePartitionManager =
+        new SharePartitionManager(
+            sharePartitionLanes, store, deadLetters, groupConfigs::partitionConfig);
+    new ShareGroupStateTopicPruner(
+            runtime, partitions, host.maintenanceLane(), state.pruneIntervalMs())
+        .start();
+  }
+
+  private static ValidatedNewTopic.Spec deadLetterTopic(String name) {
+    return new ValidatedNewTopic.Spec(
+        name,
+        ValidatedNewTopic.DEFAULT,
+        ValidatedNewTopic.DEFAULT,
+        Map.of(),
+        new HashMap<>(
+            Map.of(
+                "errors.deadletterqueue.group.enable",
+                "true",
+                "message.timestamp.type",
+                "CreateTime")));
+  }
+
+  CoordinatorRouter<ShareCoordinatorShard> shards() {
+    return shards;
+  }
+
+  SharePartitionManager sharePartitions() {
+    return sharePartitionManager;
+  }
+
+  PartitionHighWatermarkLookup logEnds() {
+    return logEnds;
+  }
+
+  /**
+   * Returns the persister that reads and writes share group state, whether the share coordinator is
+   * on this broker or on another.
+   */
+  ShareStatePersister store() {
+    return store;
+  }
+
+  /**
+   * Closes the connections to brokers that are no longer live; see {@link
+   * PerBrokerClientCache#retain}.
+   */
+  void retain(Set<Integer> liveBrokers) {
+    stateClients.retain(liveBrokers);
+    brokerClients.retain(liveBrokers);
+  }
+
+  CoordinatorRuntime<ShareCoordinatorShard> runtime() {
+    return runtime;
+  }
+
+  @Override
+  public void close() {
+    sharePartitionManager.close();
+    stateClients.close();
+    brokerClients.close();
+  }
+}

@@ -1,0 +1,53 @@
+package io.castellan.server.kafka.handler;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.admin.InvalidAdminRequestException;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Enforces the {@link KafkaRequestResourceLimits} on the changes that one request makes in
+ * ZooKeeper. Each instance belongs to one request.
+ */
+public final class AdminWriteLimiter {
+  private long newPartitions;
+
+  /**
+   * Checks that an admin request does not change too many resources at once. Returns the error to
+   * report for every entry of the request, or null if the count is within the limit.
+   */
+  public static @Nullable KafkaAdminApiError checkResources(int count) {
+    String limitViolation = KafkaRequestResourceLimits.get().checkChanges(count);
+    return limitViolation == null
+        ? null
+        : new KafkaAdminApiError(ErrorCode.POLICY_VIOLATION, limitViolation);
+  }
+
+  /**
+   * Checks the config resource at the given index of a request. Returns an error if the resource is
+   * listed twice or the request changes too many resources, and null otherwise.
+   */
+  public static @Nullable KafkaAdminApiError checkConfigResource(
+      KafkaRequestEntryDeduplicator<?> resources, int index) {
+    return resources.isRepeated(index)
+        ? new KafkaAdminApiError(
+            ErrorCode.INVALID_REQUEST, "Each resource must appear at most once.")
+        : checkResources(resources.distinct().size());
+  }
+
+  /**
+   * Adds to the number of partitions that the request creates. Call this before assigning replicas,
+   * because the assignment allocates memory for each partition.
+   *
+   * @throws InvalidAdminRequestException if the request would then create too many partitions
+   */
+  public void addPartitions(long count) throws InvalidAdminRequestException {
+    long sum = newPartitions + Math.max(0, count);
+    String limitViolation = KafkaRequestResourceLimits.get().checkNewPartitions(sum);
+    if (limitViolation != null) {
+      throw new InvalidAdminRequestException(ErrorCode.INVALID_PARTITIONS, limitViolation);
+    }
+    newPartitions = sum;
+  }
+}

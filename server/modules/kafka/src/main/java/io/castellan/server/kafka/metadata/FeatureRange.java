@@ -1,0 +1,4 @@
+package io.castellan.server.kafka.metadata;
+
+/** The inclusive range of levels that a broker supports for a feature. */
+public record FeatureRange(int min, int max) {}

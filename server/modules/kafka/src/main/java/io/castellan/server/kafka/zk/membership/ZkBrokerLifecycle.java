@@ -1,0 +1,588 @@
+package io.castellan.server.kafka.zk.membership;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.message.AllocateProducerIds;
+import io.castellan.kafka.protocol.message.AlterPartition;
+import io.castellan.kafka.protocol.message.ControlledShutdown;
+import io.castellan.kafka.protocol.message.LeaderAndIsr;
+import io.castellan.kafka.protocol.message.StopReplica;
+import io.castellan.kafka.protocol.message.UpdateMetadata;
+import io.castellan.server.config.AuthorizerZkConfig;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ServerPropertiesParser;
+import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.common.UuidGenerator;
+import io.castellan.server.kafka.handler.controller.AllocateProducerIdsHandler;
+import io.castellan.server.kafka.handler.controller.AlterPartitionHandler;
+import io.castellan.server.kafka.handler.controller.ControlledShutdownHandler;
+import io.castellan.server.kafka.handler.controller.ControllerRequestContext;
+import io.castellan.server.kafka.handler.controller.LeaderAndIsrHandler;
+import io.castellan.server.kafka.handler.controller.StopReplicaHandler;
+import io.castellan.server.kafka.handler.controller.UpdateMetadataHandler;
+import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.membership.BrokerResources;
+import io.castellan.server.kafka.membership.ClusterAndBrokerId;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
+import io.castellan.server.kafka.zk.controller.BrokerMembershipConfig;
+import io.castellan.server.kafka.zk.controller.ControllerElector;
+import io.castellan.server.kafka.zk.controller.ControllerLifecycle;
+import io.castellan.server.kafka.zk.controller.ControllerStateMachineRunner;
+import io.castellan.server.kafka.zk.controller.ControllerToLocalBrokerChannel;
+import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
+import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
+import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.kafka.zk.store.ZkAclStore;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.ScheduledTaskHandle;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.server.zkclient.ZkSessionCredentials;
+import io.castellan.server.zkclient.ZkSessionEventListener;
+import io.castellan.zk.protocol.EventType;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The life cycle of a broker in ZooKeeper mode. It opens the ZooKeeper session, determines the
+ * broker and cluster ids, registers the broker (again after a session expires), takes part in
+ * controller elections, and performs the controlled shutdown. Owned by the controller lane; public
+ * methods may be called from any thread.
+ */
+public final class ZkBrokerLifecycle implements BrokerLifecycle {
+  private static final Logger log = LoggerFactory.getLogger(ZkBrokerLifecycle.class);
+  private static final int REGISTRATION_RETRY_MS = 1000;
+
+  /**
+   * The name of the file in which the broker saves its ZooKeeper session credentials. It can be
+   * kept in a log directory, because Apache Kafka ignores regular files there.
+   */
+  private static final String SESSION_FILE = ".castellan_session";
+
+  private final BrokerMembershipConfig membershipConfig;
+  private final InterBrokerClientFactory clientFactory;
+  private final Lane lane;
+  private final BrokerZkSessionCredentialsFile sessionFile;
+  private final ZkClient zk;
+  private final RetryingZkClient znodes;
+  private final Scope state = StateBudget.PROCESS.scope();
+  private final MetadataCache metadataCache;
+  private final ZkMetadataStore store;
+  private final ZkControllerClient controllerClient;
+  private final PartitionReplicationStats replicationStats = new PartitionReplicationStats();
+  private final BrokerZkSessionStats sessionStats = new BrokerZkSessionStats();
+  private final CompletableFuture<Void> supported = new CompletableFuture<>();
+  private final CompletableFuture<ClusterAndBrokerId> identified = new CompletableFuture<>();
+  private final CompletableFuture<Void> joined = new CompletableFuture<>();
+  private final CompletableFuture<Void> metadataReceived = new CompletableFuture<>();
+  private @Nullable Membership membership;
+  private long sessionId;
+  private boolean closed;
+  private volatile boolean abandonsSession;
+
+  /** The components that are created when the broker joins the cluster. */
+  private record Membership(
+      BrokerZkRegistration registration, ControllerElector elector, DynamicConfigWatcher configs) {}
+
+  private ZkBrokerLifecycle(
+      BrokerMembershipConfig membershipConfig,
+      ZkClientConnectionConfig servers,
+      InterBrokerClientFactory clientFactory,
+      Lane lane,
+      @Nullable Path sessionFile) {
+    this.membershipConfig = membershipConfig;
+    this.clientFactory = clientFactory;
+    this.lane = lane;
+    this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
+    this.metadataCache = new MetadataCache(lane, state, this::onImagePublished);
+    ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
+    // With a KRaft-style config, the ZooKeeper client needs no SASL login, because the controller
+    // listener has already authenticated the connection.
+    boolean kraftStyle = ServerPropertiesParser.isKraftStyle(membershipConfig.config().settings());
+    ZkClientSettings zkSettings =
+        new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
+            .withMaxInFlight(connect.maxInFlight())
+            .withLogin(kraftStyle ? null : ZkClientSaslLoginLoader.find())
+            .withAbandoned(this.sessionFile.read());
+    this.zk =
+        ZkClient.start(servers, zkSettings, lane, sessionStats.wrap(new SessionEventHandler()));
+    this.znodes = new RetryingZkClient(zk, new BrokerZnodeAclPolicy(connect.setsAcls()));
+    this.store =
+        new ZkMetadataStore(
+            znodes, membershipConfig.format(), lane, state, metadataCache, this::activeController);
+    this.controllerClient =
+        new ZkControllerClient(
+            membershipConfig, clientFactory, lane, metadataCache, store, this::onControllerDown);
+  }
+
+  /**
+   * Returns the connector that keeps a broker's metadata in ZooKeeper.
+   *
+   * @param zooKeeper returns the ZooKeeper servers, reached through the given event loop
+   */
+  public static Connector connector(Function<NettyTransport, ZkClientConnectionConfig> zooKeeper) {
+    return (config, clientFactory, directory, resources) -> {
+      // The ZooKeeper client gets its own event loop, so that load from Kafka clients cannot make
+      // the broker's session expire.
+      ZkClientConnectionConfig servers =
+          zooKeeper.apply(resources.add(NettyTransport.open("zk-client", 1)));
+      return connect(
+          BrokerMembershipConfig.of(config),
+          servers,
+          clientFactory,
+          resources.startLane("controller"),
+          directory.resolve(SESSION_FILE));
+    };
+  }
+
+  /**
+   * Starts the ZooKeeper session.
+   *
+   * @param clientFactory creates clients for other brokers
+   * @param lane the controller lane
+   * @param sessionFile stores the session's ID and password, so that after a kill the next process
+   *     can close the session and register immediately; null to disable. Deleting the file is safe
+   *     and only delays that registration.
+   */
+  public static ZkBrokerLifecycle connect(
+      BrokerMembershipConfig membershipConfig,
+      ZkClientConnectionConfig servers,
+      InterBrokerClientFactory clientFactory,
+      Lane lane,
+      @Nullable Path sessionFile) {
+    ZkBrokerLifecycle lifecycle =
+        new ZkBrokerLifecycle(membershipConfig, servers, clientFactory, lane, sessionFile);
+    lane.execute(lifecycle::startOnLane);
+    return lifecycle;
+  }
+
+  /** Also fails if there is no session within {@code zookeeper.connection.timeout.ms}. */
+  @Override
+  public CompletableFuture<Void> checkClusterSupported() {
+    lane.execute(
+        () -> new ClusterSupportCheck(znodes, this::failStart).run(() -> supported.complete(null)));
+    return supported;
+  }
+
+  /** Also creates missing top-level znodes. */
+  @Override
+  public CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId) {
+    lane.execute(
+        () ->
+            new KafkaClusterZnodeInitializer(
+                    znodes,
+                    UuidGenerator::next,
+                    membershipConfig.config().identity(),
+                    this::failStart)
+                .run(
+                    storedBrokerId,
+                    (clusterId, id) -> {
+                      metadataCache.onIdentified(clusterId, id);
+                      KafkaZnodeFormatSelector.detect(
+                          znodes,
+                          membershipConfig,
+                          format -> {
+                            store.setFormat(format);
+                            identified.complete(new ClusterAndBrokerId(clusterId, id));
+                          });
+                    }));
+    return identified;
+  }
+
+  @Override
+  public CompletableFuture<ZkAclStore> loadAcls(BrokerResources resources) {
+    BrokerConfig config = membershipConfig.config();
+    ZooKeeperConnect separate = AuthorizerZkConfig.of(config.settings(), config.zooKeeper());
+    return separate == null
+        ? store.acls().loadAndWatch().thenApply(loaded -> store.acls())
+        : AuthorizerZkSession.start(separate, resources).open();
+  }
+
+  @Override
+  public CompletableFuture<Void> loadUserConfigs() {
+    CompletableFuture<Void> loaded = new CompletableFuture<>();
+    lane.execute(
+        () ->
+            new KafkaClusterZnodeReader(znodes)
+                .users(users -> metadataCache.publishNow(users, () -> loaded.complete(null))));
+    return loaded;
+  }
+
+  /** Serves both directions, because any broker may be elected controller. */
+  @Override
+  public void serveControlPlane(
+      KafkaApiHandlerRegistry registry,
+      ReplicaStateChangeApplier replicas,
+      HostedPartitionRegistry partitions) {
+    registry.register(
+        AlterPartition.Request.class, new AlterPartitionHandler(metadataCache, controllerClient));
+    registry.register(
+        ControlledShutdown.Request.class, new ControlledShutdownHandler(controllerClient));
+    registry.register(
+        AllocateProducerIds.Request.class, new AllocateProducerIdsHandler(controllerClient));
+
+    ControllerRequestContext context =
+        new ControllerRequestContext(
+            metadataCache,
+            store.topics(),
+            controllerClient::brokerEpoch,
+            controllerClient::onControllerEpoch,
+            replicas,
+            partitions);
+    context.initialMetadataReceived().thenAccept(metadataReceived::complete);
+    registry.register(LeaderAndIsr.Request.class, new LeaderAndIsrHandler(context));
+    registry.register(UpdateMetadata.Request.class, new UpdateMetadataHandler(context));
+    registry.register(StopReplica.Request.class, new StopReplicaHandler(context));
+  }
+
+  /** Also takes part in the controller election. */
+  @Override
+  public CompletableFuture<Void> join(
+      ReplicaStateChangeApplier replicas,
+      Supplier<List<BrokerEndpoint>> endpoints,
+      BooleanSupplier possibleDataLoss) {
+    lane.execute(() -> joinOnLane(replicas, endpoints, possibleDataLoss));
+    return joined;
+  }
+
+  /**
+   * Waits until a remote controller has sent the cluster metadata, or until this broker has itself
+   * become the controller.
+   */
+  @Override
+  public CompletableFuture<?> awaitMetadata() {
+    CompletableFuture<Void> elected = new CompletableFuture<>();
+    metadataCache.awaitImage(
+        image -> image.controllerId() == metadataCache.brokerId(),
+        MetadataCache.NO_TIMEOUT_MS,
+        image -> elected.complete(null),
+        () -> {});
+    return CompletableFuture.anyOf(metadataReceived, elected);
+  }
+
+  @Override
+  public void reportLogDirEvent() {
+    lane.execute(() -> BrokerZkRegistration.reportLogDirEvent(znodes, metadataCache.brokerId()));
+  }
+
+  @Override
+  public void updateRegistration() {
+    lane.execute(
+        () -> {
+          if (membership != null && !closed) {
+            membership.registration.update();
+          }
+        });
+  }
+
+  @Override
+  public MetadataCache metadataCache() {
+    return metadataCache;
+  }
+
+  @Override
+  public ZkMetadataStore store() {
+    return store;
+  }
+
+  @Override
+  public ZkControllerClient controllerClient() {
+    return controllerClient;
+  }
+
+  @Override
+  public PartitionReplicationStats replicationStats() {
+    return replicationStats;
+  }
+
+  @Override
+  public boolean isConnected() {
+    return sessionStats.isConnected();
+  }
+
+  @Override
+  public void declareMetrics(MetricRegistry registry) {
+    sessionStats.declareMetrics(registry);
+    registry.histogram(
+        new MBeanNamePrefix("kafka.server", "ZooKeeperClientMetrics")
+            .metric(
+                "ZooKeeperRequestLatencyMs",
+                "Time from submitting a ZooKeeper request until its response, in milliseconds"),
+        zk.latencyMicros());
+    registry.gauge(
+        new MBeanNamePrefix("kafka.controller", "ControllerEventManager")
+            .metric("EventQueueSize", "Tasks that wait for the controller thread"),
+        lane::depth);
+  }
+
+  @Override
+  public CompletableFuture<Void> controlledShutdown() {
+    return joined.isDone() && !joined.isCompletedExceptionally()
+        ? ControlledShutdownRequester.request(
+                membershipConfig, metadataCache, controllerClient, lane)
+            .thenRun(() -> lane.execute(this::resignAsController))
+        : CompletableFuture.completedFuture(null);
+  }
+
+  private void resignAsController() {
+    if (membership != null && metadataCache.currentImage().brokers().size() > 1) {
+      membership.elector.resignForShutdown();
+    }
+  }
+
+  @Override
+  public void abandonSessionOnClose() {
+    abandonsSession = true;
+  }
+
+  /** Closes the ZooKeeper session, which removes the registration. Waits at most one second. */
+  @Override
+  public void close() {
+    lane.execute(
+        () -> {
+          closed = true;
+          znodes.close();
+          controllerClient.close();
+        });
+    if (abandonsSession) {
+      zk.abandon();
+    } else if (zk.closeAndConfirm()) {
+      // Delete the saved session ID and password only if ZooKeeper confirmed that the session is
+      // closed. Otherwise keep them, so that the broker can close the old session when it restarts.
+      sessionFile.clear();
+    }
+    state.close();
+  }
+
+  /**
+   * Starts publishing metadata changes. Also sets a timer that fails the startup if no ZooKeeper
+   * session is established within the connection timeout.
+   */
+  private void startOnLane() {
+    lane.onDrained(metadataCache::publishPending);
+    int timeoutMs = membershipConfig.config().zooKeeper().connectionTimeoutMs();
+    ScheduledTaskHandle unused =
+        lane.schedule(
+            timeoutMs,
+            () -> {
+              if (sessionId == 0) {
+                failStart(
+                    "Cannot connect to ZooKeeper at "
+                        + membershipConfig.config().zooKeeper().servers()
+                        + ". Check zookeeper.connect and that ZooKeeper is running (no session"
+                        + " within zookeeper.connection.timeout.ms="
+                        + timeoutMs
+                        + ")");
+              }
+            });
+  }
+
+  private void joinOnLane(
+      ReplicaStateChangeApplier replicas,
+      Supplier<List<BrokerEndpoint>> endpoints,
+      BooleanSupplier possibleDataLoss) {
+    int brokerId = metadataCache.brokerId();
+    KafkaZnodeSchemaVersions format = store.format();
+    BrokerZkRegistration registration =
+        new BrokerZkRegistration(
+            znodes,
+            brokerId,
+            () ->
+                membershipConfig
+                    .registration(
+                        endpoints.get(),
+                        lane.clock().wallClockMs(),
+                        possibleDataLoss.getAsBoolean())
+                    .encode(format),
+            lane,
+            membershipConfig.config().zooKeeper().sessionTimeoutMs());
+    ControllerLifecycle controller =
+        new ControllerLifecycle(
+            membershipConfig,
+            format,
+            znodes,
+            new ControllerToLocalBrokerChannel(
+                brokerId, replicas, metadataCache::currentImage, metadataCache::publish, lane),
+            replicationStats,
+            clientFactory,
+            lane,
+            () -> requireNonNull(membership).elector.onFenced());
+    controllerClient.onJoined(controller);
+    membership =
+        new Membership(
+            registration,
+            new ControllerElector(
+                znodes,
+                brokerId,
+                lane.clock()::wallClockMs,
+                () -> controllerClient.onControllerEpoch(0),
+                controller,
+                this::onUnknownFeature),
+            new DynamicConfigWatcher(
+                znodes,
+                lane.clock()::wallClockMs,
+                metadataCache::currentImage,
+                metadataCache::publish,
+                (topic, config) -> onTopicConfig(replicas, topic, config),
+                controller::onClusterConfigChanged,
+                this::onUnknownFeature));
+    startSession(membership);
+    metadataCache.awaitOnLane(
+        image -> image.controllerId() >= 0,
+        MetadataCache.NO_TIMEOUT_MS,
+        image -> joined.complete(null),
+        () -> {});
+  }
+
+  private void onTopicConfig(
+      ReplicaStateChangeApplier replicas, String topic, Map<String, String> config) {
+    replicas.updateTopicConfig(topic, config);
+    ControllerStateMachineRunner driver = activeController();
+    if (driver != null) {
+      driver.onTopicConfigChanged(topic);
+    }
+  }
+
+  /**
+   * Runs at the start of each ZooKeeper session: watches configs, registers the broker and checks
+   * for a controller.
+   */
+  private void startSession(Membership membership) {
+    membership.configs.start(() -> register(membership));
+  }
+
+  private void register(Membership membership) {
+    membership.registration.register(
+        epoch -> {
+          controllerClient.onRegistered(epoch);
+          membership.elector.checkController();
+        },
+        reason -> onRegistrationFailed(membership, reason));
+  }
+
+  private void onRegistrationFailed(Membership membership, String reason) {
+    if (!joined.isDone()) {
+      failStart(reason);
+    } else if (!closed) {
+      log.error("Broker registration failed, retrying: {}", reason);
+      ScheduledTaskHandle unused = lane.schedule(REGISTRATION_RETRY_MS, () -> register(membership));
+    }
+  }
+
+  /**
+   * Stops the broker because the cluster has finalized a feature level that this release does not
+   * support, or has begun to migrate to KRaft.
+   */
+  private void onUnknownFeature(String reason) {
+    if (joined.isDone()) {
+      // This exception is deliberately left uncaught: it stops the controller lane, which stops the
+      // broker process.
+      throw new IllegalStateException(reason);
+    }
+    failStart(reason);
+  }
+
+  private void failStart(String reason) {
+    BrokerClusterJoinException failure = new BrokerClusterJoinException(reason);
+    supported.completeExceptionally(failure);
+    identified.completeExceptionally(failure);
+    joined.completeExceptionally(failure);
+  }
+
+  private void onImagePublished(ClusterImage image) {
+    if (membership != null && !closed) {
+      controllerClient
+          .connection()
+          .onImageChanged(image.controllerId() != metadataCache.brokerId());
+    }
+  }
+
+  private @Nullable ControllerStateMachineRunner activeController() {
+    return controllerClient.driver();
+  }
+
+  private void onControllerDown(int controllerId) {
+    if (membership != null && !closed) {
+      membership.elector.evictDeadController(controllerId);
+    }
+  }
+
+  /** Handles ZooKeeper session and watch events on the lane. */
+  private final class SessionEventHandler implements ZkSessionEventListener {
+    @Override
+    public void onConnected(ZkSessionCredentials session) {
+      if (session.sessionId() != sessionId) {
+        sessionFile.write(session);
+      }
+      sessionId = session.sessionId();
+    }
+
+    @Override
+    public void onDisconnected() {
+      log.debug("Disconnected from ZooKeeper session=0x{}", Long.toHexString(sessionId));
+    }
+
+    @Override
+    public void onExpired() {
+      if (closed) {
+        return;
+      }
+      store.onExpired();
+      if (membership != null) {
+        membership.registration.onExpired(sessionId);
+        membership.elector.onExpired();
+        startSession(membership);
+      }
+    }
+
+    @Override
+    public void onAuthFailed() {
+      failStart(
+          "ZooKeeper authentication failed. Check the broker's ZooKeeper client credentials in its"
+              + " JAAS config");
+    }
+
+    @Override
+    public void onEvent(EventType type, String path) {
+      // Pass watch events to the ACL and delegation token stores even before the broker has joined
+      // the cluster. ZooKeeper watches fire only once, so a store that missed an event would never
+      // set its watch again.
+      if (closed || store.onEvent(path) || membership == null) {
+        return;
+      }
+      if (ControllerElector.isElectionPath(path)) {
+        membership.elector.checkController();
+      } else if (!membership.configs.onEvent(path)) {
+        ControllerStateMachineRunner driver = activeController();
+        if (driver != null) {
+          driver.onEvent(type, path);
+        }
+      }
+    }
+  }
+}
