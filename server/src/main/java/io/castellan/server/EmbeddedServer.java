@@ -76,8 +76,8 @@ public final class EmbeddedServer {
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
     broker
         .lifecycle()
-        .zkStores()
-        .topicAdmin()
+        .store()
+        .topics()
         .createTopic(name, topic.replicas(), topic.config(), written::complete);
     return written;
   }
@@ -91,7 +91,7 @@ public final class EmbeddedServer {
     var lifecycle = requireNonNull(node.broker(), "The broker is not running").lifecycle();
     AutoTopicCreationManager autoCreation =
         new AutoTopicCreationManager(
-            lifecycle.metadataCache(), lifecycle.zkStores(), requireNonNull(brokerConfig));
+            lifecycle.metadataCache(), lifecycle.store().topics(), requireNonNull(brokerConfig));
     return autoCreation.create(TopicNames.CONSUMER_OFFSETS) == ErrorCode.LEADER_NOT_AVAILABLE;
   }
 

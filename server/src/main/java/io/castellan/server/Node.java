@@ -9,7 +9,8 @@ import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
-import io.castellan.server.kafka.membership.MisparsedZkChrootDetector;
+import io.castellan.server.kafka.zk.membership.MisparsedZkChrootDetector;
+import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.kraft.MetadataQuorum;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -251,7 +252,7 @@ public final class Node implements AutoCloseable {
     if (quorum != null) {
       return KafkaBroker.start(
           config,
-          quorum::zkServers,
+          ZkBrokerLifecycle.connector(quorum::zkServers),
           quorum.describer(),
           Clock.SYSTEM,
           this::onLaneFailure,
@@ -260,7 +261,7 @@ public final class Node implements AutoCloseable {
     return KafkaBroker.start(
         MisparsedZkChrootDetector.resolveChroot(
             config, transport -> zkServers(transport, config.zooKeeper())),
-        transport -> zkServers(transport, config.zooKeeper()),
+        ZkBrokerLifecycle.connector(transport -> zkServers(transport, config.zooKeeper())),
         Clock.SYSTEM,
         this::onLaneFailure,
         onAllLogDirsOffline);

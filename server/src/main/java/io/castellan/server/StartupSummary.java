@@ -6,7 +6,7 @@ import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.kafka.broker.KafkaBroker;
-import io.castellan.server.kafka.zk.data.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -81,7 +81,7 @@ class KafkaAclAuthorizerIntegrationTest {
     int otherPort = FreePorts.free();
     ZooKeeper other = zooKeeper(otherPort);
     create(other, "/acls/kafka-acl/Topic/secret", ONLY_ALICE, OPEN);
-    BlockingQueue<String> changes = captureLog("io.castellan.server.kafka.zk.store.KafkaAclStore");
+    BlockingQueue<String> changes = captureLog("io.castellan.server.kafka.zk.store.ZkAclStore");
     Admin admin = broker(Map.of("authorizer.zookeeper.url", "127.0.0.1:" + otherPort + "/acls"));
     assertDenied(admin, "secret");
 

@@ -3,7 +3,7 @@ package io.castellan.server.kraft;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
-import io.castellan.server.kafka.zk.data.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;

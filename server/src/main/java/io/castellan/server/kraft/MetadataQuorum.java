@@ -7,7 +7,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
-import io.castellan.server.kafka.security.runtime.ControllerListenerSecurityBuilder;
+import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
@@ -40,7 +40,7 @@ public final class MetadataQuorum implements AutoCloseable {
   private final KraftConfig config;
   private final Codecs codecs = Codecs.interpreted();
   private final ControllerScramCredentialLookup scramUsers;
-  private final ControllerListenerSecurityBuilder security;
+  private final ControllerListenerSecurity security;
   private final KraftControllerConnectionInitializer connector;
 
   /**
@@ -59,8 +59,7 @@ public final class MetadataQuorum implements AutoCloseable {
     this.identity = KraftClusterIdentity.of(config);
     this.scramUsers = new ControllerScramCredentialLookup(config);
     this.security =
-        new ControllerListenerSecurityBuilder(
-            config.node().listeners(), scramUsers::configOf, codecs);
+        new ControllerListenerSecurity(config.node().listeners(), scramUsers::configOf, codecs);
     this.connector =
         new KraftControllerConnectionInitializer(
             config.isOnlyController() ? ChannelSecurityInitializer.NONE : security.connecting(),

@@ -5,7 +5,7 @@ import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.config.kraft.KraftProperties;
-import io.castellan.server.kafka.zk.store.UuidGenerator;
+import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kraft.StorageToolOptions.Option;
 import io.castellan.server.storage.StorageException;
 import java.io.PrintStream;

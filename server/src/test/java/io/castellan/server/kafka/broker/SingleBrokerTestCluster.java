@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
@@ -77,7 +78,8 @@ final class SingleBrokerTestCluster implements AutoCloseable {
     properties.putAll(extraConfig);
     return KafkaBroker.start(
         BrokerConfig.of(properties),
-        zkTransport -> ZkClientConnectionConfig.tcp(zkTransport, List.of(zooKeeper.address())),
+        ZkBrokerLifecycle.connector(
+            zkTransport -> ZkClientConnectionConfig.tcp(zkTransport, List.of(zooKeeper.address()))),
         Clock.SYSTEM,
         (lane, failure) -> laneFailure.set(failure),
         () -> laneFailure.set(new AssertionError("all log directories are offline")));

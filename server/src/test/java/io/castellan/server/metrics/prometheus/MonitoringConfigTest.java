@@ -11,6 +11,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.net.NettyTransport;
@@ -153,7 +154,8 @@ class MonitoringConfigTest {
                 "1",
                 "offsets.topic.replication.factor",
                 "1")),
-        transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper)),
+        ZkBrokerLifecycle.connector(
+            transport -> ZkClientConnectionConfig.tcp(transport, List.of(zooKeeper))),
         Clock.SYSTEM,
         (lane, failure) -> {},
         () -> {});

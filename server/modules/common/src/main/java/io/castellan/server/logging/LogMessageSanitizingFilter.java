@@ -50,8 +50,7 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
    * client's request or for each failed request to a broker.
    */
   static final List<String> LIMITED =
-      List.of(
-          SERVER + "kafka.zk.store.ZkConsumerOffsetStore", SERVER + "kafka.controller.channel.");
+      List.of(SERVER + "kafka.zk.store.ZkConsumerOffsetStore", SERVER + "kafka.zk.channel.");
 
   /**
    * Name prefixes of the loggers that are never rate-limited. They log changes to stored data and
@@ -69,14 +68,13 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
           SERVER + "storage.",
           SERVER + "kafka.broker.HangingTransactionDetector",
           SERVER + "kafka.broker.LogConfigResolver",
-          SERVER + "kafka.controller.",
           SERVER + "kafka.coordinator.",
           SERVER + "kafka.group.GroupDeletionManager",
           SERVER + "kafka.log.",
-          SERVER + "kafka.membership.",
           SERVER + "kafka.partition.",
+          SERVER + "kafka.store.",
           SERVER + "kafka.txn.core.TxnExpirationManager",
-          SERVER + "kafka.zk.store.",
+          SERVER + "kafka.zk.",
           SERVER + "zk.session.",
           SERVER + "zk.store.");
 

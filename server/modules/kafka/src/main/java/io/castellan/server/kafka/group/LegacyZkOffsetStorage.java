@@ -11,6 +11,16 @@ import java.util.function.Consumer;
  */
 public interface LegacyZkOffsetStorage {
 
+  /** Returns whether the client-supplied group ID is valid as a single path element. */
+  static boolean isValidGroup(String group) {
+    return !group.isEmpty()
+        && !group.equals(".")
+        && !group.equals("..")
+        && group
+            .chars()
+            .allMatch(c -> (c > ' ' && c != '/' && c < '\u007f') || (c > '\u009f' && c < '\ud800'));
+  }
+
   /**
    * Commits a group's offset for a partition.
    *

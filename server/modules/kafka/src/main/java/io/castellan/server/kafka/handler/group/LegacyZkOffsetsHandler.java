@@ -10,7 +10,6 @@ import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.zk.data.ConsumerOffsetZnode;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -110,7 +109,7 @@ final class LegacyZkOffsetsHandler {
 
   private ErrorCode validate(
       ClusterImage image, String group, String topic, OffsetCommit.Request.Partition requested) {
-    if (!ConsumerOffsetZnode.isValidGroup(group)) {
+    if (!LegacyZkOffsetStorage.isValidGroup(group)) {
       return ErrorCode.INVALID_GROUP_ID;
     }
     if (image.partition(topic, requested.partitionIndex()) == null) {
@@ -155,7 +154,7 @@ final class LegacyZkOffsetsHandler {
                     ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
                     : authorizationError);
         if (authorizationError == ErrorCode.NONE
-            && ConsumerOffsetZnode.isValidGroup(request.groupId())
+            && LegacyZkOffsetStorage.isValidGroup(request.groupId())
             && image.partition(topic.name(), partition) != null) {
           pending.add();
           offsets.fetch(
