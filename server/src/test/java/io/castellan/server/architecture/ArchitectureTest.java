@@ -134,6 +134,13 @@ class ArchitectureTest {
         forbid("the console is only a client", "server.console", "server.zk"),
         forbid("the broker works with any ZooKeeper server", "server.kafka", "server.zk"),
         new Rule(
+            "only kafka.zk knows that the broker's metadata is in ZooKeeper",
+            noClasses()
+                .that(in("server.kafka").and(not(in("server.kafka.zk"))))
+                .should()
+                .dependOnClassesThat(in("server.kafka.zk", "server.zkclient", "zk.protocol")),
+            dependency("server.kafka.handler", "server.kafka.zk.store")),
+        new Rule(
             "the packages that both servers share depend on neither",
             noClasses()
                 .that(
