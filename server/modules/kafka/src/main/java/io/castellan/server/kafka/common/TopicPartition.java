@@ -16,24 +16,6 @@ public record TopicPartition(String topic, int partition) implements Comparable<
     return byTopic != 0 ? byTopic : Integer.compare(partition, other.partition);
   }
 
-  /**
-   * Overrides the record's generated {@code hashCode}, which is slow until the JIT has compiled it.
-   */
-  @Override
-  public int hashCode() {
-    return 31 * topic.hashCode() + partition;
-  }
-
-  /**
-   * Overrides the record's generated {@code equals}, which is slow until the JIT has compiled it.
-   */
-  @Override
-  public boolean equals(Object other) {
-    return other instanceof TopicPartition that
-        && partition == that.partition
-        && topic.equals(that.topic);
-  }
-
   /** Groups partition indexes by topic, with the topics sorted by name. */
   public static SortedMap<String, List<Integer>> byTopic(Collection<TopicPartition> partitions) {
     SortedMap<String, List<Integer>> byTopic = new TreeMap<>();
