@@ -261,9 +261,6 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   @Override
-  public void onTreeReplaced() {}
-
-  @Override
   public int outstanding() {
     return pending.size();
   }

@@ -23,40 +23,6 @@ public final class ZabLookingRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onFsynced(long zxid) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onMessage(
-      long connection, ZabMessage message, long nowMs, long wallClockMs) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onClosed(long connection) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onTick(long nowMs) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onRoleEnded() {
-    return List.of();
-  }
-
-  @Override
-  public void onTreeReplaced() {}
-
-  @Override
-  public int outstanding() {
-    return 0;
-  }
-
-  @Override
   public ZabPhase phase() {
     return ZabPhase.ELECTION;
   }

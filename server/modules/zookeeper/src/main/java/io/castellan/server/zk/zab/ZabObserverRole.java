@@ -101,11 +101,6 @@ public final class ZabObserverRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onFsynced(long zxid) {
-    return List.of();
-  }
-
-  @Override
   public void onTransferProgress(long connection, long nowMs) {
     link.onHeard(nowMs);
   }
@@ -118,19 +113,6 @@ public final class ZabObserverRole implements ZabRole {
   @Override
   public List<ZabStateMachineAction> onTick(long nowMs) {
     return link.onTick(sync.isSynced(), nowMs);
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onRoleEnded() {
-    return List.of();
-  }
-
-  @Override
-  public void onTreeReplaced() {}
-
-  @Override
-  public int outstanding() {
-    return 0;
   }
 
   @Override

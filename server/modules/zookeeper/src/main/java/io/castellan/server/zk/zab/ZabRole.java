@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A server's current role in the ensemble (such as leader, follower or observer), as a state
  * machine. Each method handles one event, such as a client request or a peer's message, and returns
- * the {@link ZabStateMachineAction}s to execute. Owned by the ensemble lane.
+ * the {@link ZabStateMachineAction}s to execute. By default, a role ignores the event. Owned by the
+ * ensemble lane.
  */
 public sealed interface ZabRole
     permits ZkStandaloneRole, ZabLookingRole, ZabLeaderRole, ZabFollowerRole, ZabObserverRole {
@@ -35,7 +36,9 @@ public sealed interface ZabRole
    *
    * @param zxid the last transaction that is now durable
    */
-  List<ZabStateMachineAction> onFsynced(long zxid);
+  default List<ZabStateMachineAction> onFsynced(long zxid) {
+    return List.of();
+  }
 
   /**
    * Handles a message from a peer.
@@ -45,8 +48,10 @@ public sealed interface ZabRole
    * @param nowMs the monotonic clock
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  List<ZabStateMachineAction> onMessage(
-      long connection, ZabMessage message, long nowMs, long wallClockMs);
+  default List<ZabStateMachineAction> onMessage(
+      long connection, ZabMessage message, long nowMs, long wallClockMs) {
+    return List.of();
+  }
 
   /**
    * Handles the result of searching the transaction log for a learner's last zxid.
@@ -66,23 +71,29 @@ public sealed interface ZabRole
   default void onTransferProgress(long connection, long nowMs) {}
 
   /** Handles a closed peer connection. */
-  List<ZabStateMachineAction> onClosed(long connection);
+  default List<ZabStateMachineAction> onClosed(long connection) {
+    return List.of();
+  }
 
   /** Checks timeouts and sends pings. Called twice per tick. */
-  List<ZabStateMachineAction> onTick(long nowMs);
+  default List<ZabStateMachineAction> onTick(long nowMs) {
+    return List.of();
+  }
 
   /**
    * Returns the actions that apply all logged but unapplied transactions to the data tree. The tree
    * must match the log before an election, because a vote carries the last logged zxid (Zab 1.0).
    * Called after the role has ended and the log is fsynced.
    */
-  List<ZabStateMachineAction> onRoleEnded();
+  default List<ZabStateMachineAction> onRoleEnded() {
+    return List.of();
+  }
 
   /**
    * Notifies the role that the data tree was replaced, so that new zxids continue from the new
    * tree's last zxid. No proposal may be outstanding.
    */
-  void onTreeReplaced();
+  default void onTreeReplaced() {}
 
   /** Returns whether this server is responsible for expiring sessions. */
   default boolean expiresSessions() {
@@ -99,7 +110,9 @@ public sealed interface ZabRole
   }
 
   /** Returns the number of transactions that are logged or being logged but not yet committed. */
-  int outstanding();
+  default int outstanding() {
+    return 0;
+  }
 
   /** Returns the role's name as the four-letter words report it. */
   String mode();

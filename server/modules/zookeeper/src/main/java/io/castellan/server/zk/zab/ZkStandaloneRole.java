@@ -72,27 +72,6 @@ public final class ZkStandaloneRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onMessage(
-      long connection, ZabMessage message, long nowMs, long wallClockMs) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onClosed(long connection) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onTick(long nowMs) {
-    return List.of();
-  }
-
-  @Override
-  public List<ZabStateMachineAction> onRoleEnded() {
-    return List.of();
-  }
-
-  @Override
   public void onTreeReplaced() {
     pendingChanges = new OutstandingZnodeChanges(tree);
     lastZxid = tree.lastZxid();
