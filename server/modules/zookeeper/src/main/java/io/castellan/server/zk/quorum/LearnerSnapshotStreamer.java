@@ -1,16 +1,14 @@
 package io.castellan.server.zk.quorum;
 
+import io.castellan.server.zk.store.SnapshotEncoder;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.Znode;
-import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.stream.ChunkedInput;
 import java.util.Iterator;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -21,17 +19,15 @@ import org.jspecify.annotations.Nullable;
  */
 final class LearnerSnapshotStreamer implements ChunkedInput<ByteBuf> {
   private static final int CHUNK_BYTES = 1 << 16;
-  private static final long OPEN_ACL = -1;
 
-  private final ZkSnapshotContents image;
-  private final Map<List<Acl>, Long> aclIds = new LinkedHashMap<>();
+  private final SnapshotEncoder encoder;
   private final Iterator<Map.Entry<String, Znode>> nodes;
   private boolean started;
   private volatile boolean ended;
   private long sentBytes;
 
   LearnerSnapshotStreamer(ZkSnapshotContents image) {
-    this.image = image;
+    this.encoder = new SnapshotEncoder(image);
     this.nodes = image.tree().walk();
   }
 
@@ -66,11 +62,12 @@ final class LearnerSnapshotStreamer implements ChunkedInput<ByteBuf> {
     JuteWriter writer = new JuteWriter(chunk);
     if (!started) {
       started = true;
-      writeHead(writer);
+      encoder.writeHead(writer, () -> {});
     }
     while (nodes.hasNext() && chunk.readableBytes() < CHUNK_BYTES) {
       Map.Entry<String, Znode> next = nodes.next();
-      writeNode(next.getKey(), next.getValue(), writer);
+      Znode node = next.getValue();
+      encoder.writeNode(writer, next.getKey(), node.data(), node.acl(), node.statPersisted());
     }
     if (!nodes.hasNext()) {
       writer.writeString("/");
@@ -79,42 +76,6 @@ final class LearnerSnapshotStreamer implements ChunkedInput<ByteBuf> {
     }
     sentBytes += chunk.readableBytes();
     return chunk;
-  }
-
-  private void writeHead(JuteWriter writer) {
-    writer.writeInt(image.sessions().size());
-    image
-        .sessions()
-        .forEach(
-            (id, timeoutMs) -> {
-              writer.writeLong(id);
-              writer.writeInt(timeoutMs);
-            });
-    image
-        .tree()
-        .forEachNode(
-            node -> {
-              if (!isOpen(node.acl())) {
-                aclIds.putIfAbsent(node.acl(), aclIds.size() + 1L);
-              }
-            });
-    writer.writeInt(aclIds.size());
-    aclIds.forEach(
-        (acl, id) -> {
-          writer.writeLong(id);
-          Acl.writeList(acl, writer);
-        });
-  }
-
-  private void writeNode(String path, Znode node, JuteWriter writer) {
-    writer.writeString(path);
-    writer.writeBuffer(node.data());
-    writer.writeLong(isOpen(node.acl()) ? OPEN_ACL : aclIds.getOrDefault(node.acl(), OPEN_ACL));
-    node.statPersisted().write(writer);
-  }
-
-  private static boolean isOpen(List<Acl> acl) {
-    return acl == Acl.OPEN || acl.equals(Acl.OPEN);
   }
 
   /** Returns -1 for an unknown length, because the snapshot is serialized while it is sent. */

@@ -2,8 +2,6 @@ package io.castellan.server.zk.store;
 
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
-import io.castellan.zk.protocol.data.Acl;
-import io.castellan.zk.protocol.data.StatPersisted;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.txn.TxnDigest;
 import io.netty.buffer.ByteBuf;
@@ -15,9 +13,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.zip.Adler32;
@@ -34,31 +29,9 @@ public final class ZkSnapshotFileWriter {
   private final OutputStream out;
   private final Adler32 adler = new Adler32();
 
-  /**
-   * The buffer for snapshot data that is not yet written. It is a direct buffer, like the
-   * transaction log's buffer. The serialization code that both use then sees only one buffer class,
-   * which helps the JIT compiler.
-   */
-  private final ByteBuf pending = Unpooled.directBuffer(2 * FLUSH_BYTES);
+  private final ByteBuf pending = Unpooled.buffer(2 * FLUSH_BYTES);
 
-  private final byte[] chunk = new byte[FLUSH_BYTES];
   private final JuteWriter jute = new JuteWriter(pending);
-  private final Map<AclKey, Long> aclIds = new LinkedHashMap<>();
-
-  /**
-   * A map key for an ACL list. It is comparable so that lookups stay logarithmic even if a client
-   * chooses lists with equal hash codes.
-   */
-  private record AclKey(List<Acl> acl) implements Comparable<AclKey> {
-    @Override
-    public int compareTo(AclKey other) {
-      int order = Integer.compare(acl.size(), other.acl.size());
-      for (int i = 0; order == 0 && i < acl.size(); i++) {
-        order = Acl.ORDER.compare(acl.get(i), other.acl.get(i));
-      }
-      return order;
-    }
-  }
 
   private ZkSnapshotFileWriter(OutputStream out) {
     this.out = out;
@@ -141,9 +114,13 @@ public final class ZkSnapshotFileWriter {
     jute.writeInt(ZkSnapshotFormat.MAGIC);
     jute.writeInt(ZkSnapshotFormat.VERSION);
     jute.writeLong(ZkSnapshotFormat.DBID);
-    writeSessions(source.sessions());
-    writeAcls(source);
-    source.forEachNode(this::writeNode);
+    SnapshotEncoder encoder = new SnapshotEncoder(source);
+    encoder.writeHead(jute, this::flushIfLarge);
+    source.forEachNode(
+        (path, data, acl, stat) -> {
+          encoder.writeNode(jute, path, data, acl, stat);
+          flushIfLarge();
+        });
     jute.writeString(ZkSnapshotFormat.END);
     seal();
     @Nullable TxnDigest digest = config.digest() ? source.digest() : null;
@@ -157,57 +134,6 @@ public final class ZkSnapshotFileWriter {
       seal();
     }
     flush();
-  }
-
-  private void writeSessions(Map<Long, Integer> sessions) {
-    jute.writeInt(sessions.size());
-    sessions.forEach(
-        (id, timeoutMs) -> {
-          jute.writeLong(id);
-          jute.writeInt(timeoutMs);
-          flushIfLarge();
-        });
-  }
-
-  /**
-   * Writes the ACL table. This needs an extra pass over the nodes, because the table precedes them
-   * and the tree does not assign ACL IDs.
-   */
-  private void writeAcls(ZkDatabaseSnapshot source) {
-    source.forEachAcl(
-        acl -> {
-          if (!isOpen(acl)) {
-            aclIds.putIfAbsent(new AclKey(acl), aclIds.size() + 1L);
-          }
-        });
-    jute.writeInt(aclIds.size());
-    aclIds.forEach(
-        (key, id) -> {
-          jute.writeLong(id);
-          Acl.writeList(key.acl(), jute);
-          flushIfLarge();
-        });
-  }
-
-  private void writeNode(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {
-    jute.writeString(path.equals(ZkSnapshotFormat.END) ? "" : path);
-    jute.writeBuffer(data);
-    jute.writeLong(isOpen(acl) ? ZkSnapshotFormat.OPEN_ACL_ID : aclId(path, acl));
-    stat.write(jute);
-    flushIfLarge();
-  }
-
-  private long aclId(String path, List<Acl> acl) {
-    Long id = aclIds.get(new AclKey(acl));
-    if (id == null) {
-      throw new IllegalStateException(
-          "The ACL of " + path + " changed while the snapshot was being written");
-    }
-    return id;
-  }
-
-  private static boolean isOpen(List<Acl> acl) {
-    return acl == Acl.OPEN || acl.equals(Acl.OPEN);
   }
 
   /**
@@ -231,12 +157,7 @@ public final class ZkSnapshotFileWriter {
   }
 
   private void flush() throws IOException {
-    while (pending.isReadable()) {
-      int bytes = Math.min(pending.readableBytes(), chunk.length);
-      pending.readBytes(chunk, 0, bytes);
-      adler.update(chunk, 0, bytes);
-      out.write(chunk, 0, bytes);
-    }
-    pending.clear();
+    adler.update(pending.nioBuffer());
+    pending.readBytes(out, pending.readableBytes()).clear();
   }
 }
