@@ -5,24 +5,24 @@ import ch.qos.logback.classic.spi.IThrowableProxy;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.LayoutBase;
 import java.time.Instant;
-import java.time.LocalDateTime;
 import java.time.ZoneId;
+import java.time.format.DateTimeFormatter;
+import java.util.Locale;
 
 /**
  * Formats a log line as {@code 2026-01-31 23:59:59,123 INFO [thread] Logger - message}, followed by
  * any stack trace.
- *
- * <p>It is hand-written because logback's pattern parser and DateTimeFormatter would slow down
- * startup.
  */
 final class LogLineLayout extends LayoutBase<ILoggingEvent> {
   private static final int TYPICAL_LENGTH = 160;
-  private final ZoneId zone = ZoneId.systemDefault();
+  private final DateTimeFormatter timestamp =
+      DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss,SSS", Locale.ROOT)
+          .withZone(ZoneId.systemDefault());
 
   @Override
   public String doLayout(ILoggingEvent event) {
     StringBuilder line = new StringBuilder(TYPICAL_LENGTH);
-    appendTimestamp(line, event.getTimeStamp());
+    timestamp.formatTo(Instant.ofEpochMilli(event.getTimeStamp()), line);
     String level = event.getLevel().toString();
     line.append(' ')
         .append(level)
@@ -41,24 +41,5 @@ final class LogLineLayout extends LayoutBase<ILoggingEvent> {
       line.append(ThrowableProxyUtil.asString(thrown));
     }
     return line.toString();
-  }
-
-  private void appendTimestamp(StringBuilder line, long millis) {
-    LocalDateTime time = LocalDateTime.ofInstant(Instant.ofEpochMilli(millis), zone);
-    line.append(time.getYear()).append('-');
-    appendPadded(line, time.getMonthValue(), 2).append('-');
-    appendPadded(line, time.getDayOfMonth(), 2).append(' ');
-    appendPadded(line, time.getHour(), 2).append(':');
-    appendPadded(line, time.getMinute(), 2).append(':');
-    appendPadded(line, time.getSecond(), 2).append(',');
-    appendPadded(line, (int) (millis % 1000), 3);
-  }
-
-  private static StringBuilder appendPadded(StringBuilder line, int number, int digits) {
-    String text = Integer.toString(number);
-    for (int i = text.length(); i < digits; i++) {
-      line.append('0');
-    }
-    return line.append(text);
   }
 }

@@ -1,7 +1,6 @@
 package io.castellan.server.metrics.prometheus;
 
 import io.castellan.server.metrics.MetricLabels;
-import java.util.List;
 
 /**
  * A buffer of lines in Prometheus text format 0.0.4. The layout is that of Apache ZooKeeper's
@@ -17,27 +16,18 @@ final class PrometheusTextBuffer {
 
   private final StringBuilder text = new StringBuilder();
 
-  // Consecutive samples mostly differ only in the value of their last label, such as the partition,
-  // so the text before that value is formatted once.
-  private String prefix = "";
-  private String prefixName = "";
-  private List<String> prefixLabels = List.of();
-
   void appendLines(String lines) {
     text.append(lines);
   }
 
   void appendSample(String name, MetricLabels labels, double value) {
-    List<String> namesAndValues = labels.namesAndValues();
-    if (namesAndValues.isEmpty()) {
-      text.append(name).append(' ');
-    } else {
-      if (!hasSamePrefix(name, namesAndValues)) {
-        formatPrefix(name, namesAndValues);
-      }
-      text.append(prefix).append(escape(namesAndValues.get(namesAndValues.size() - 1)));
-      text.append("\",} ");
+    text.append(name);
+    if (!labels.isEmpty()) {
+      text.append('{');
+      labels.forEach(this::appendLabel);
+      text.append('}');
     }
+    text.append(' ');
     appendNumber(value);
     text.append('\n');
   }
@@ -53,35 +43,9 @@ final class PrometheusTextBuffer {
     return lines;
   }
 
-  private boolean hasSamePrefix(String name, List<String> namesAndValues) {
-    boolean isSame = name.equals(prefixName) && namesAndValues.size() == prefixLabels.size();
-    for (int i = 0; isSame && i < namesAndValues.size() - 1; i++) {
-      isSame = namesAndValues.get(i).equals(prefixLabels.get(i));
-    }
-    return isSame;
-  }
-
-  private void formatPrefix(String name, List<String> namesAndValues) {
-    StringBuilder formatted = new StringBuilder(name).append('{');
-    for (int i = 0; i < namesAndValues.size(); i += 2) {
-      formatted.append(namesAndValues.get(i).replace('-', '_')).append("=\"");
-      if (i + 2 < namesAndValues.size()) {
-        formatted.append(escape(namesAndValues.get(i + 1))).append("\",");
-      }
-    }
-    prefix = formatted.toString();
-    prefixName = name;
-    prefixLabels = namesAndValues;
-  }
-
-  private static String escape(String labelValue) {
-    for (int i = 0; i < labelValue.length(); i++) {
-      char c = labelValue.charAt(i);
-      if (c == '\\' || c == '"' || c == '\n') {
-        return labelValue.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
-      }
-    }
-    return labelValue;
+  private void appendLabel(String name, String value) {
+    String escaped = value.replace("\\", "\\\\").replace("\"", "\\\"").replace("\n", "\\n");
+    text.append(name.replace('-', '_')).append("=\"").append(escaped).append("\",");
   }
 
   private void appendNumber(double value) {

@@ -19,6 +19,10 @@ public interface ZkResponseBody {
 
   /** Returns the empty body of an error response. */
   static ZkResponseBody error(KeeperError error) {
-    return ZkErrorResponseBody.of(error);
+    record Failure(KeeperError error) implements ZkResponseBody {
+      @Override
+      public void write(JuteWriter writer) {}
+    }
+    return new Failure(error);
   }
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.session;
 
 import java.security.MessageDigest;
+import java.util.Random;
 
 /**
  * Derives a session's password from its id, so that any server can verify a reconnecting client.
@@ -12,26 +13,14 @@ public final class ZkSessionPassword {
   public static final int BYTES = 16;
 
   private static final long SECRET = 0xB3415C00L;
-  private static final long MULTIPLIER = 0x5DEECE66DL;
-  private static final long ADDEND = 0xBL;
-  private static final long STATE_MASK = (1L << 48) - 1;
 
   private ZkSessionPassword() {}
 
   /** Returns the password of a session. */
   public static byte[] of(long sessionId) {
     byte[] password = new byte[BYTES];
-    // This is java.util.Random's algorithm. It is inlined because every server of an ensemble must
-    // derive exactly the same password bytes.
-    long state = ((sessionId ^ SECRET) ^ MULTIPLIER) & STATE_MASK;
-    for (int at = 0; at < BYTES; ) {
-      state = (state * MULTIPLIER + ADDEND) & STATE_MASK;
-      int word = (int) (state >>> 16);
-      for (int i = 0; i < Integer.BYTES; i++) {
-        password[at++] = (byte) word;
-        word >>= Byte.SIZE;
-      }
-    }
+    // Random's algorithm is part of its specification, so every server derives the same bytes.
+    new Random(sessionId ^ SECRET).nextBytes(password);
     return password;
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.txn;
 
+import java.util.Locale;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.server.zk.tree.ZnodePathValidator;
@@ -80,7 +81,7 @@ final class CreateZnodeTxnPreparer {
     }
     String path = requestedPath;
     if (mode.isSequential()) {
-      path = requestedPath + SequentialZnodeSuffix.of(parent.cversion());
+      path = requestedPath + String.format(Locale.ROOT, "%010d", parent.cversion());
     }
     if (!ZnodePathValidator.isValid(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
