@@ -46,7 +46,7 @@ final class PendingZkClientRequest<T> {
 
   /** Decodes the response body. */
   ZkOperationResult<T> read(JuteReader body) {
-    return MultiResponseErrorCodeExtractor.toResult(reader.apply(body));
+    return ZkOperationResult.of(reader.apply(body));
   }
 
   void complete(ZkOperationResult<T> result) {

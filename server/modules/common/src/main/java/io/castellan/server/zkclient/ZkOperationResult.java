@@ -1,6 +1,9 @@
 package io.castellan.server.zkclient;
 
 import io.castellan.zk.protocol.KeeperError;
+import io.castellan.zk.protocol.message.ErrorResult;
+import io.castellan.zk.protocol.message.Multi;
+import io.castellan.zk.protocol.message.MultiResult;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,5 +40,23 @@ public record ZkOperationResult<T>(KeeperError error, @Nullable T value) {
 
   static <T> ZkOperationResult<T> failed(KeeperError error) {
     return new ZkOperationResult<>(error, null);
+  }
+
+  /**
+   * Returns the result of a response whose reply header has no error. The error of a multi is in
+   * its results instead: the operations before the failing one report 0, and those after it
+   * RUNTIME_INCONSISTENCY.
+   */
+  static <T> ZkOperationResult<T> of(T response) {
+    if (response instanceof Multi.Response multi) {
+      for (MultiResult result : multi.results()) {
+        if (result instanceof ErrorResult error && error.err() != KeeperError.OK.code()) {
+          KeeperError known = KeeperError.fromCode(error.err());
+          return new ZkOperationResult<>(
+              known == null ? KeeperError.SYSTEM_ERROR : known, response);
+        }
+      }
+    }
+    return new ZkOperationResult<>(KeeperError.OK, response);
   }
 }

@@ -1,20 +1,30 @@
 package io.castellan.server.zk;
 
 import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.zk.admin.FourLetterCommands;
 import io.castellan.zk.protocol.net.FourLetterWord;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.Channel;
+import java.nio.charset.StandardCharsets;
 
-/** Handles four-letter words received on a client port. */
-interface FourLetterWordHandler {
-  /**
-   * Sends the output of a four-letter word and then closes the connection. Called on the
-   * connection's event loop.
-   */
-  void handle(FourLetterWord word, Channel channel, SingleUseRequestResponder reply);
+/**
+ * Sends the output of a four-letter word and closes the connection. Called on the connection's
+ * event loop.
+ */
+record FourLetterWordHandler(FourLetterCommands commands) {
+  void handle(FourLetterWord word, Channel channel, SingleUseRequestResponder reply) {
+    commands.execute(word, text -> send(text, channel, reply));
+  }
 
-  /**
-   * Handles the {@code stmk} (set trace mask) four-letter word and then closes the connection.
-   * Called on the connection's event loop.
-   */
-  void setTraceMask(long mask, Channel channel, SingleUseRequestResponder reply);
+  /** Handles {@code stmk}, the only word with an argument. */
+  void setTraceMask(long mask, Channel channel, SingleUseRequestResponder reply) {
+    commands.setTraceMask(mask, text -> send(text, channel, reply));
+  }
+
+  private static void send(String text, Channel channel, SingleUseRequestResponder reply) {
+    ByteBuf bytes = channel.alloc().buffer(ByteBufUtil.utf8MaxBytes(text));
+    bytes.writeCharSequence(text, StandardCharsets.UTF_8);
+    reply.sendAndClose(bytes);
+  }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.zk;
 
+import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.config.ZooAuth;
@@ -28,7 +29,6 @@ import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.metrics.jmx.QuorumPeerJmxConfig;
 import io.castellan.server.zk.metrics.jmx.ZkMBeanRegistrar;
 import io.castellan.server.zk.pipeline.ContainerManager;
-import io.castellan.server.zk.pipeline.ContainerZnodeCleanupConfig;
 import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
 import io.castellan.server.zk.pipeline.QuorumChannelSecurityInitializer;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
@@ -332,7 +332,7 @@ public final class ZooKeeperServer implements AutoCloseable {
   private Pipeline createPipeline(Storage storage, Lanes lanes, ZkRequestLimits requestLimits) {
     SessionTracker sessions = new SessionTracker(config.sessions().tickTimeMs());
     ZkAclChecker acls =
-        new ZkAclChecker(config.auth().skipAcl(), ZkAuthSchemeFactory.of(config.auth()));
+        new ZkAclChecker(config.auth().skipAcl(), ZkAuthSchemeRegistry.of(config.auth()));
     ZkTxnPreparerConfig preparerConfig =
         new ZkTxnPreparerConfig(
             config.disk().closeSessionTxn(),
@@ -420,7 +420,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     // other lane.
     Lane historyLane = newLane("zk-history");
     historyLane.start();
-    QuorumPeerConfig peerConfig = QuorumPeerConfigFactory.of(config, ensembleConfig);
+    QuorumPeerConfig peerConfig = QuorumPeerConfig.of(config, ensembleConfig);
     QuorumPeerStorage store = storage.directories().quorumPeerStore();
     NettyTransport quorumTransport;
     NettyTransport electionTransport;
@@ -462,11 +462,7 @@ public final class ZooKeeperServer implements AutoCloseable {
     ZkWritePipeline ensemble = pipeline.ensemble();
     Lane lane = lanes.ensemble();
     lane.execute(ensemble::start);
-    ZooNodeKinds kinds = config.nodeKinds();
-    ContainerZnodeCleanupConfig containerConfig =
-        new ContainerZnodeCleanupConfig(
-            kinds.checkIntervalMs(), kinds.maxPerMinute(), kinds.maxNeverUsedMs());
-    lane.execute(new ContainerManager(ensemble, containerConfig)::start);
+    lane.execute(new ContainerManager(ensemble, config.nodeKinds())::start);
     if (!ensemble.isStandalone()) {
       lane.execute(
           new IdleConnectionReaper(pipeline.clients(), config.sessions().tickTimeMs())::start);
@@ -597,14 +593,14 @@ public final class ZooKeeperServer implements AutoCloseable {
                       () ->
                           watchEventExecutors.values().forEach(EventLoopTaskBurstThrottle::flush));
             });
-    FourLetterWordResponder fourLetterWordResponder = new FourLetterWordResponder();
+    commands = new FourLetterCommands(admin, config.fourLetterWords());
     ZkConnectionSharedState serverContext =
         new ZkConnectionSharedState(
             ensemble.lane(),
             clients,
             watchEventExecutors,
             new ZkRequestHandlerRegistry(),
-            fourLetterWordResponder,
+            new FourLetterWordHandler(commands),
             new ZkConnectionLimits(limits.maxConnectionsPerIp(), limits.maxConnections()),
             requestLimiter,
             admin.metrics().connections(),
@@ -613,8 +609,6 @@ public final class ZooKeeperServer implements AutoCloseable {
             limits.sessionlessTimeoutMs(),
             config.tls().isServed(),
             config.tls().maxHandshakes());
-    commands = new FourLetterCommands(admin, config.fourLetterWords());
-    fourLetterWordResponder.setCommands(commands);
     ZkClientPortListener listener = boundListener();
 
     listener.serve(serverContext);

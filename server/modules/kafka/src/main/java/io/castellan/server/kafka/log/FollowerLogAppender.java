@@ -26,16 +26,41 @@ final class FollowerLogAppender {
     this.writer = writer;
   }
 
-  /** Validates the batches in a buffer and queues the complete ones for writing. */
+  /**
+   * Validates the batches in a buffer and queues the complete ones for writing. CRCs must match, and
+   * offsets must ascend from the log end offset.
+   *
+   * <p>There is one exception: the first batch of an empty replica may start below its log end
+   * offset. This happens if DeleteRecords moved the leader's log start offset into the middle of that
+   * batch. The replica stores the whole batch, and later advances its log start offset to the
+   * leader's.
+   */
   LogAppendResult append(
       ByteBuf buffer, int segmentBytes, long logStartOffset, long logEndOffset, long nowMs) {
     int index = buffer.readerIndex();
-    FollowerBatchValidationResult fetched =
-        FollowerBatchValidationResult.validate(records.wrap(buffer), logStartOffset, logEndOffset);
-    if (fetched.error() != null) {
-      return LogAppendResult.rejected(ErrorCode.CORRUPT_MESSAGE, fetched.error(), logStartOffset);
+    boolean logIsEmpty = logStartOffset == logEndOffset;
+    long firstOffset = -1;
+    long nextOffset = logEndOffset;
+    try {
+      for (records.wrap(buffer); records.next(); ) {
+        records.ensureValid();
+        long base = records.baseOffset();
+        long last = records.lastOffset();
+        boolean spansStart = logIsEmpty && firstOffset < 0 && last >= nextOffset;
+        if ((base < nextOffset && !spansStart) || last < base) {
+          return LogAppendResult.rejected(
+              ErrorCode.CORRUPT_MESSAGE,
+              "batch offsets: " + base + " to " + last + " (expected: >= " + nextOffset + ", ascending)",
+              logStartOffset);
+        }
+        firstOffset = firstOffset < 0 ? base : firstOffset;
+        nextOffset = last + 1;
+      }
+    } catch (InvalidRecordException e) {
+      return LogAppendResult.rejected(ErrorCode.CORRUPT_MESSAGE, String.valueOf(e.getMessage()), logStartOffset);
     }
-    if (fetched.firstOffset() >= 0 && fetched.firstOffset() < logEndOffset) {
+    int validBytes = records.position();
+    if (firstOffset >= 0 && firstOffset < logEndOffset) {
       log.logger()
           .log(
               LOG,
@@ -46,17 +71,17 @@ final class FollowerLogAppender {
               "fromOffset={} untilOffset={} newStartOffset={}",
               logStartOffset,
               logEndOffset,
-              fetched.firstOffset());
-      log.truncateFullyAndStartAt(fetched.firstOffset(), nowMs);
+              firstOffset);
+      log.truncateFullyAndStartAt(firstOffset, nowMs);
     }
     try {
-      if (fetched.validBytes() <= segmentBytes) {
-        stageBatches(buffer, index, fetched.validBytes(), logEndOffset, nowMs);
+      if (validBytes <= segmentBytes) {
+        stageBatches(buffer, index, validBytes, logEndOffset, nowMs);
       } else {
         // The data exceeds segment.bytes, so queue one batch at a time and let the log roll between
         // batches.
         long next = logEndOffset;
-        Records batches = new Records().wrap(buffer, index, fetched.validBytes());
+        Records batches = new Records().wrap(buffer, index, validBytes);
         while (batches.next()) {
           next = stageBatches(buffer, batches.index(), batches.sizeInBytes(), next, nowMs);
         }
@@ -67,7 +92,7 @@ final class FollowerLogAppender {
           e);
     }
     return LogAppendResult.appended(
-        fetched.firstOffset(), fetched.nextOffset() - 1, RecordBatch.NO_TIMESTAMP, logStartOffset);
+        firstOffset, nextOffset - 1, RecordBatch.NO_TIMESTAMP, logStartOffset);
   }
 
   /** Queues consecutive batches for writing and returns the offset after the last one. */

@@ -96,7 +96,10 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private @Nullable String lastClientId;
   private boolean closing;
   private final RequestQuotaUsageTimer requestTimeMeter;
-  private final ConnectionMuteTracker pauses;
+  
+/** The number of reasons for which reading from the connection is paused. */
+private int pauses;
+
   private boolean waitingForProduceMemory;
   private boolean sentOtherRequest;
   private SocketServerMetrics.@Nullable CountKey countKey;
@@ -124,7 +127,6 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     this.produceLimiter = listenerContext.produceLimiter();
     this.startupGate = listenerContext.startupGate();
     this.requestTimeMeter = new RequestQuotaUsageTimer(listenerContext.quotas());
-    this.pauses = new ConnectionMuteTracker(responses);
     this.socketMetrics = listenerContext.metrics().processor(identity().listenerName(), eventLoop);
     socketMetrics.opened.increment();
     authenticator.onAuthenticated(socketMetrics.authenticated::increment);
@@ -155,7 +157,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     BrokerStartupRequestQueue queue = startupQueue;
     if (queue != null && !queue.canBypass(frame)) {
       if (queue.enqueue(frame)) {
-        pauses.pause();
+        pauseReading();
         startupGate.whenOpen(() -> ctx.executor().execute(() -> processStartupQueue(ctx, queue)));
       }
       return;
@@ -213,7 +215,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
   private void processStartupQueue(ChannelHandlerContext ctx, BrokerStartupRequestQueue queue) {
     startupQueue = null;
-    pauses.resume();
+    resumeReading();
     ByteBuf frame;
     while ((frame = queue.poll()) != null) {
       channelRead(ctx, frame);
@@ -356,30 +358,42 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private void pauseUntilProduceMemoryAvailable(ChannelHandlerContext ctx) {
     if (!waitingForProduceMemory) {
       waitingForProduceMemory = true;
-      pauses.pause();
+      pauseReading();
       produceLimiter.whenAvailable(
           () ->
               ctx.executor()
                   .execute(
                       () -> {
                         waitingForProduceMemory = false;
-                        pauses.resume();
+                        resumeReading();
                       }));
     }
   }
+
+  private void pauseReading() {
+    pauses++;
+    responses.pause(true);
+  }
+
+  /** Removes one reason for pausing. Reading resumes if none is left. */
+  private void resumeReading() {
+    pauses--;
+    responses.pause(pauses > 0);
+  }
+
 
   /** Throttles the client by pausing reads from its connection. May be called from any thread. */
   private void throttleChannel(ChannelHandlerContext ctx, ClientQuotaType quotaType, int ms) {
     try {
       if (ctx.executor().inEventLoop()) {
-        pauses.pause();
+        pauseReading();
         listenerContext.quotas().updateThrottledCount(quotaType, 1);
         ScheduledFuture<?> unused =
             ctx.executor()
                 .schedule(
                     () -> {
                       listenerContext.quotas().updateThrottledCount(quotaType, -1);
-                      pauses.resume();
+                      resumeReading();
                     },
                     ms,
                     TimeUnit.MILLISECONDS);

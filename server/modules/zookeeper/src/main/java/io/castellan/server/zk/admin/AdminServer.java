@@ -1,5 +1,9 @@
 package io.castellan.server.zk.admin;
 
+import java.util.TreeMap;
+import java.util.HashMap;
+import java.util.Collection;
+import java.util.stream.Collectors;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.http.HttpRequestAndResponder;
 import io.castellan.server.http.HttpRequestHandler;
@@ -38,7 +42,10 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
   private static final String ALLOW = "GET, HEAD, POST, OPTIONS";
 
   private final ZkMonitoringDataSources context;
-  private final AdminServerCommandRegistry commands;
+  
+/** The commands by primary name and by alias. */
+private final Map<String, AdminServerCommand> commands = new HashMap<>();
+
   private final AdminServerAuthorizer authorizer;
   private final String url;
   private final AtomicInteger largeResponsesInFlight = new AtomicInteger();
@@ -60,7 +67,13 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
     List<AdminServerCommand> all = new ArrayList<>(new AdminServerStatusCommands(context).all());
     all.addAll(new AdminServerConnectionCommands(context).all());
     all.addAll(snapshots.all());
-    this.commands = new AdminServerCommandRegistry(all);
+    for (AdminServerCommand command : all) {
+      for (String name : command.names()) {
+        if (commands.put(name, command) != null) {
+          throw new IllegalStateException("AdminServer command name " + name + " is registered twice");
+        }
+      }
+    }
   }
 
   /**
@@ -105,16 +118,16 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
   }
 
   private String listing() {
-    StringBuilder html = new StringBuilder();
-    for (String name : commands.primaryNames()) {
-      html.append("<a href=\"").append(url).append('/').append(name).append("\">");
-      html.append(name).append("</a>\n<br/>\n");
-    }
-    return html.toString();
+    return commands.values().stream()
+        .map(AdminServerCommand::name)
+        .distinct()
+        .sorted()
+        .map(name -> "<a href=\"" + url + "/" + name + "\">" + name + "</a>\n<br/>\n")
+        .collect(Collectors.joining());
   }
 
   private void handleCommand(HttpRequestAndResponder call, String name) {
-    AdminServerCommand command = commands.find(name);
+    AdminServerCommand command = commands.get(name);
     switch (call.method()) {
       case "GET", "HEAD", "POST" -> {}
       default -> {

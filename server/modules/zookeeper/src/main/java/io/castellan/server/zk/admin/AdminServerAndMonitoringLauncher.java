@@ -13,7 +13,6 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.auth.ZkAclChecker;
-import io.castellan.server.zk.metrics.JvmPauseMetrics;
 import io.castellan.server.zk.store.ZkDataDirectories;
 import io.castellan.server.zk.tree.ZnodeTree;
 import java.io.IOException;
@@ -124,7 +123,7 @@ public final class AdminServerAndMonitoringLauncher implements AutoCloseable {
     Lane lane = new Lane("zk-pause-monitor", PAUSE_LANE_CAPACITY, clock, onFailure);
     resources.add(lane);
     JvmPauseMonitor monitor =
-        new JvmPauseMonitor(lane, monitoring, new JvmPauseMetrics(context.metrics().registry()));
+        new JvmPauseMonitor(lane, monitoring, context.metrics().registry());
     lane.execute(monitor::sleep);
     lane.start();
   }

@@ -199,7 +199,7 @@ final class AdminServerStatusCommands {
         result ->
             response.accept(
                 result
-                    .map(AdminServerStatusCommands::monitorFields)
+                    .map(MntrMetricsSnapshot::fields)
                     .map(AdminServerCommandResponse::of)
                     .orElseGet(
                         () ->
@@ -209,16 +209,6 @@ final class AdminServerStatusCommands {
         () -> response.accept(AdminServerCommandResponse.failed()));
   }
 
-  private static Map<String, @Nullable Object> monitorFields(MntrMetricsSnapshot result) {
-    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
-    fields.put("version", ZkServerVersion.TEXT);
-    fields.put("server_state", result.mode());
-    if (result.peerState() != null) {
-      fields.put("peer_state", result.peerState());
-    }
-    MntrMetricsFlattener.forEach(result.reading(), fields::put);
-    return fields;
-  }
 
   private Map<String, @Nullable Object> resetStats() {
     context.resetServerStats();

@@ -139,7 +139,7 @@ public final class FourLetterCommands {
 
   private void monitor(Consumer<String> output) {
     if (release.isFrom(TextRelease.R3_9)) {
-      whileServing(output, context::monitorSnapshot, MntrFormatter::of);
+      whileServing(output, context::monitorSnapshot, MntrMetricsSnapshot::text);
     } else {
       whileServing(
           output,

@@ -1,8 +1,9 @@
 package io.castellan.server.zk.admin;
 
+import io.castellan.server.metrics.SummaryMetric;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.config.ZooMonitoring;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.zk.metrics.JvmPauseMetrics;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -17,13 +18,13 @@ final class JvmPauseMonitor {
 
   private final Lane lane;
   private final ZooMonitoring config;
-  private final JvmPauseMetrics metrics;
+  private final SummaryMetric pauses;
   private long sleepStartNanos;
 
-  JvmPauseMonitor(Lane lane, ZooMonitoring config, JvmPauseMetrics metrics) {
+  JvmPauseMonitor(Lane lane, ZooMonitoring config, MetricRegistry registry) {
     this.lane = lane;
     this.config = config;
-    this.metrics = metrics;
+    this.pauses = registry.summary("jvm_pause_time_ms", SummaryMetric.Detail.ADVANCED);
   }
 
   /**
@@ -38,7 +39,7 @@ final class JvmPauseMonitor {
   private void wake() {
     long sleptMs = TimeUnit.NANOSECONDS.toMillis(lane.clock().nanoTime() - sleepStartNanos);
     long pauseMs = Math.max(0, sleptMs - config.pauseSleepMs());
-    metrics.onPause(pauseMs);
+    pauses.add(pauseMs);
     if (pauseMs > config.pauseWarnMs()) {
       log.warn(
           "Detected a JVM or host pause, for example a garbage collection pauseMs={}", pauseMs);

@@ -49,7 +49,7 @@ final class LegacyMntrFormatter {
     return text.toString();
   }
 
-  private static void appendLine(StringBuilder text, String name, Object value) {
+  static void appendLine(StringBuilder text, String name, Object value) {
     text.append("zk_").append(name).append('\t').append(value).append('\n');
   }
 }

@@ -87,7 +87,7 @@ public final class ZkAuditLogger {
     } else if (op == OpCode.RECONFIG) {
       write(clientLine(requester, "reconfig").result(result(failed)));
     } else if (request instanceof MultiOp single) {
-      String resultPath = failed ? "" : prepared.result().changes().get(0).path();
+      String resultPath = failed ? "" : prepared.singleChange().path();
       onOperation(requester, single, resultPath, true, failed);
     }
   }

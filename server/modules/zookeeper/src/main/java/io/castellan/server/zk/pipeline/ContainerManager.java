@@ -1,5 +1,6 @@
 package io.castellan.server.zk.pipeline;
 
+import io.castellan.server.config.ZooNodeKinds;
 import io.castellan.server.zk.txn.ZkWriteRequest;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.DeleteContainer;
@@ -24,10 +25,13 @@ public final class ContainerManager {
    */
   private static final int NODES_PER_TASK = 1000;
 
-  private final ZkWritePipeline pipeline;
-  private final ContainerZnodeCleanupConfig config;
+  private static final long MINUTE_MS = 60_000;
 
-  public ContainerManager(ZkWritePipeline pipeline, ContainerZnodeCleanupConfig config) {
+
+  private final ZkWritePipeline pipeline;
+  private final ZooNodeKinds config;
+
+  public ContainerManager(ZkWritePipeline pipeline, ZooNodeKinds config) {
     this.pipeline = pipeline;
     this.config = config;
   }
@@ -37,7 +41,7 @@ public final class ContainerManager {
    * lane.
    */
   public void start() {
-    pipeline.lane().schedule(config.intervalMs(), this::checkContainers);
+    pipeline.lane().schedule(config.checkIntervalMs(), this::checkContainers);
   }
 
   private void checkContainers() {
@@ -47,7 +51,9 @@ public final class ContainerManager {
       start();
       return;
     }
-    checkNextSlice(pipeline.tree().containerAndTtlPaths().iterator(), config.limitPerCheck());
+    long perCheck = (long) config.maxPerMinute() * config.checkIntervalMs() / MINUTE_MS;
+int limit = (int) Math.max(1, Math.min(Integer.MAX_VALUE, perCheck));
+checkNextSlice(pipeline.tree().containerAndTtlPaths().iterator(), limit);
   }
 
   private void checkNextSlice(Iterator<String> candidates, int limit) {

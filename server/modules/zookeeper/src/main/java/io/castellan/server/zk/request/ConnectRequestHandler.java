@@ -157,7 +157,7 @@ final class ConnectRequestHandler {
         Long.toHexString(request.sessionId()),
         client.remoteAddress());
     reply.sendAndClose(
-        new ZkConnectResponseFrame(
+        frame(
             new Connect.Response(
                 0, 0, 0, new byte[ZkSessionPassword.BYTES], readOnlyFlag(request.readOnly()))));
   }
@@ -172,7 +172,7 @@ final class ConnectRequestHandler {
     ensemble.sessions().updateTimeout(session, timeoutMs, clients.nowMs());
     client.attach(session);
     reply.send(
-        new ZkConnectResponseFrame(
+        frame(
             new Connect.Response(
                 0, timeoutMs, id, ZkSessionPassword.of(id), readOnlyFlag(readOnly))));
   }
@@ -184,4 +184,9 @@ final class ConnectRequestHandler {
   private @Nullable Boolean readOnlyFlag(@Nullable Boolean requested) {
     return requested == null ? null : (Boolean) ensemble.isReadOnly();
   }
+
+  private static ZkOutgoingFrame frame(Connect.Response response) {
+    return response::write;
+  }
+
 }

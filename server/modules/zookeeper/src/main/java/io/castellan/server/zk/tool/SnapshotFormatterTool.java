@@ -50,7 +50,7 @@ public final class SnapshotFormatterTool {
     return CliToolEntryPoint.runForExitCode(
         () -> {
           if (json) {
-            read(file, new SnapshotZnodeCounter());
+            countNodes(file);
             read(file, new SnapshotJsonPrinter(out, nowMs));
           } else {
             list(file, withData, out);
@@ -61,12 +61,18 @@ public final class SnapshotFormatterTool {
   }
 
   private static void list(Path file, boolean withData, PrintStream out) throws ZkToolException {
-    SnapshotZnodeCounter counter = new SnapshotZnodeCounter();
-    read(file, counter);
     // Add one to match Apache ZooKeeper, which counts the root znode twice, as "" and as "/".
-    out.printf("ZNode Details (count=%d):%n", counter.nodes() + 1);
+    out.printf("ZNode Details (count=%d):%n", countNodes(file) + 1);
     read(file, new SnapshotTextPrinter(out, withData));
   }
+
+  /** Counts the nodes of a snapshot, which also verifies that it is readable. */
+  private static long countNodes(Path file) throws ZkToolException {
+    long[] nodes = {0};
+    read(file, (path, data, acl, stat) -> nodes[0]++);
+    return nodes[0];
+  }
+
 
   /**
    * Reads a snapshot into a visitor.

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.tool;
 
+import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -67,30 +68,30 @@ final class TxnLogEntryFormatter {
       return commas(
           t.path(),
           text(t.data()),
-          JuteCsvFormatter.lines(t.acl()),
+          lines(t.acl()),
           t.ephemeral(),
           t.parentCversion());
     } else if (txn instanceof CreateContainerTxn t) {
-      return commas(t.path(), text(t.data()), JuteCsvFormatter.lines(t.acl()), t.parentCversion());
+      return commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion());
     } else if (txn instanceof CreateTtlTxn t) {
       return commas(
-          t.path(), text(t.data()), JuteCsvFormatter.lines(t.acl()), t.parentCversion(), t.ttlMs());
+          t.path(), text(t.data()), lines(t.acl()), t.parentCversion(), t.ttlMs());
     } else if (txn instanceof SetDataTxn t) {
       return commas(t.path(), text(t.data()), t.version());
     } else if (txn instanceof DeleteTxn t) {
-      return JuteCsvFormatter.of(t.path());
+      return quote(t.path());
     } else if (txn instanceof SetAclTxn t) {
-      List<String> acl = t.acl().stream().map(JuteCsvFormatter::structure).toList();
-      return commas(JuteCsvFormatter.of(t.path()), JuteCsvFormatter.vector(acl), t.version());
+      List<String> acl = t.acl().stream().map(TxnLogEntryFormatter::structure).toList();
+      return commas(quote(t.path()), vector(acl), t.version());
     } else if (txn instanceof CheckVersionTxn t) {
-      return commas(JuteCsvFormatter.of(t.path()), t.version());
+      return commas(quote(t.path()), t.version());
     } else if (txn instanceof CreateSessionTxn t) {
       return Integer.toString(t.timeoutMs());
     } else if (txn instanceof CloseSessionTxn t) {
       List<String> paths = t.pathsToDelete();
       return paths == null
           ? ""
-          : JuteCsvFormatter.vector(paths.stream().map(JuteCsvFormatter::of).toList());
+          : vector(paths.stream().map(TxnLogEntryFormatter::quote).toList());
     } else if (txn instanceof ErrorTxn t) {
       return Integer.toString(t.err());
     } else if (txn instanceof MultiTxn t) {
@@ -134,4 +135,45 @@ final class TxnLogEntryFormatter {
       default -> "unknown " + type;
     };
   }
+
+  /**
+   * Escapes a string and adds a leading apostrophe, as the {@code toString} of Apache ZooKeeper's
+   * Jute records does.
+   */
+  private static String quote(String value) {
+    StringBuilder text = new StringBuilder(value.length() + 1).append('\'');
+    for (int i = 0; i < value.length(); i++) {
+      char c = value.charAt(i);
+      switch (c) {
+        case '\0' -> text.append("%00");
+        case '\n' -> text.append("%0A");
+        case '\r' -> text.append("%0D");
+        case ',' -> text.append("%2C");
+        case '}' -> text.append("%7D");
+        case '%' -> text.append("%25");
+        default -> text.append(c);
+      }
+    }
+    return text.toString();
+  }
+
+  /** Formats a list that is a field of a Jute record, as {@code v{a,b}}. */
+  private static String vector(List<String> elements) {
+    return "v{" + String.join(",", elements) + "}";
+  }
+
+  /** Formats an ACL entry that is nested in a Jute record, enclosed in {@code s{}}. */
+  private static String structure(Acl acl) {
+    return "s{" + fields(acl) + "}";
+  }
+
+  /** Formats a list of ACL entries in square brackets, with a newline after each entry. */
+  private static String lines(List<Acl> acls) {
+    return "[" + String.join(", ", acls.stream().map(acl -> fields(acl) + "\n").toList()) + "]";
+  }
+
+  private static String fields(Acl acl) {
+    return acl.perms() + ",s{" + quote(acl.id().scheme()) + "," + quote(acl.id().id()) + "}";
+  }
+
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.zk.txn;
 
 import io.castellan.server.zk.tree.DataTreeEditor;
+import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 
@@ -20,5 +21,10 @@ public record PreparedZkTxn(LoggedTxn txn, DataTreeEditor.EditResult result) {
 
   public long zxid() {
     return txn.zxid();
+  }
+
+  /** Returns the single znode change that a write made. The write must not be a multi. */
+  public ZnodeChange singleChange() {
+    return result.changes().get(0);
   }
 }

@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.log.cleaner;
 
+import io.castellan.kafka.protocol.record.Record;
+import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.BatchDecompressor;
 import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
@@ -115,11 +118,56 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
     endOffset = map.latestOffset() + 1;
     legacyDeleteHorizonMs = computeLegacyDeleteHorizonMs(cleanable, firstDirtyOffset);
     groups =
-        CompactionSegmentGrouper.groupBySize(
+        groupBySize(
             cleanable.stream().filter(segment -> segment.baseOffset() < endOffset).toList(),
             until,
             config);
   }
+
+  /**
+   * Groups adjacent segments that compaction merges into one, in offset order. A group holds as many
+   * as fit in one segment at their current sizes.
+   *
+   * @param limitOffset the offset after the last segment
+   */
+  private static List<List<LogSegment>> groupBySize(
+      List<LogSegment> segments, long limitOffset, TopicConfig config) {
+    List<List<LogSegment>> groups = new ArrayList<>();
+    List<LogSegment> group = new ArrayList<>();
+    long bytes = 0;
+    long offsetIndexBytes = 0;
+    long timeIndexBytes = 0;
+    for (int i = 0; i < segments.size(); i++) {
+      LogSegment segment = segments.get(i);
+      long lastOffset =
+          (i + 1 < segments.size() ? segments.get(i + 1).baseOffset() : limitOffset) - 1;
+      bytes += segment.sizeInBytes();
+      offsetIndexBytes += segment.offsetIndexBytes();
+      timeIndexBytes += segment.timeIndexBytes();
+      // A merged segment may span at most 2^31 offsets. Empty segments are exempt from this limit,
+      // so that compaction does not leave one empty segment for every 2^31 offsets.
+      boolean fits =
+          bytes <= config.segmentBytes()
+              && offsetIndexBytes <= config.segmentIndexBytes()
+              && timeIndexBytes <= config.segmentIndexBytes()
+              && (segment.sizeInBytes() == 0
+                  || group.isEmpty()
+                  || lastOffset - group.get(0).baseOffset() <= Integer.MAX_VALUE);
+      if (!fits && !group.isEmpty()) {
+        groups.add(List.copyOf(group));
+        group.clear();
+        bytes = segment.sizeInBytes();
+        offsetIndexBytes = segment.offsetIndexBytes();
+        timeIndexBytes = segment.timeIndexBytes();
+      }
+      group.add(segment);
+    }
+    if (!group.isEmpty()) {
+      groups.add(List.copyOf(group));
+    }
+    return groups;
+  }
+
 
   /**
    * Returns the delete horizon for message formats 0 and 1. Tombstones are removed from the
@@ -145,8 +193,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
   private boolean addSegmentToOffsetMap(
       LogSegment segment, long from, long nextBase, CleanedTransactionMetadata scanTransactions) {
     OffsetMap map = resources.offsetMap();
-    CompactionOffsetMapBuilder mapBuilder =
-        new CompactionOffsetMapBuilder(Expansion.MAX_BYTES, resources.decompressor());
+    EntryReader reader = new EntryReader(Expansion.MAX_BYTES, resources.decompressor());
     SegmentBatchScanner scanner = resources.scanner();
     retainOrAbort(segment);
     try {
@@ -154,7 +201,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
       while (scanner.next()) {
         resources.checkStopping();
         Records entry = scanner.records();
-        if (!isControlOrAborted(entry, scanTransactions) && !mapBuilder.addKeys(entry, from, map)) {
+        if (!isControlOrAborted(entry, scanTransactions) && !addKeys(reader, entry, from, map)) {
           return false;
         }
         if (entry.lastOffset() >= from) {
@@ -173,6 +220,29 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
     map.advanceTo(nextBase - 1);
     return true;
   }
+
+  /**
+   * Adds the keys of a batch's records at or above an offset.
+   *
+   * @return false if the map filled up before the end of the batch
+   */
+  private static boolean addKeys(EntryReader reader, Records entry, long from, OffsetMap map) throws InvalidRecordException {
+    try (reader) {
+      reader.open(entry);
+      while (reader.next()) {
+        Record record = reader.record();
+        ByteBuf key = record.key();
+        if (key != null && record.offset() >= from) {
+          if (map.isFull()) {
+            return false;
+          }
+          map.put(key, record.offset());
+        }
+      }
+    }
+    return true;
+  }
+
 
   /**
    * Returns true for control batches and aborted batches, whose keys do not enter the offset map.

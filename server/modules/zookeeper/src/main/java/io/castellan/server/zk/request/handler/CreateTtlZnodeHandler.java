@@ -23,7 +23,7 @@ final class CreateTtlZnodeHandler implements ZkWriteRequestHandler<CreateTtl.Req
 
   @Override
   public ZkResponseBody buildResponse(CreateTtl.Request request, PreparedZkTxn prepared) {
-    ZnodeChange created = ZnodeChangeExtractor.singleChange(prepared);
+    ZnodeChange created = prepared.singleChange();
     return writer -> {
       writer.writeString(created.path());
       created.node().writeStat(writer);

@@ -20,7 +20,7 @@ final class CreateZnodeHandler implements ZkWriteRequestHandler<Create.Request> 
 
   @Override
   public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
-    String path = ZnodeChangeExtractor.singleChange(prepared).path();
+    String path = prepared.singleChange().path();
     return writer -> writer.writeString(path);
   }
 }

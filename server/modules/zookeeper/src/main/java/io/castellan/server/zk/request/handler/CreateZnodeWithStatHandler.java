@@ -23,7 +23,7 @@ final class CreateZnodeWithStatHandler implements ZkWriteRequestHandler<Create.R
 
   @Override
   public ZkResponseBody buildResponse(Create.Request request, PreparedZkTxn prepared) {
-    ZnodeChange created = ZnodeChangeExtractor.singleChange(prepared);
+    ZnodeChange created = prepared.singleChange();
     return writer -> {
       writer.writeString(created.path());
       created.node().writeStat(writer);

@@ -24,7 +24,7 @@ final class ReconfigHandler implements ZkWriteRequestHandler<Reconfig.Request> {
 
   @Override
   public ZkResponseBody buildResponse(Reconfig.Request request, PreparedZkTxn prepared) {
-    Znode node = ZnodeChangeExtractor.singleChange(prepared).node();
+    Znode node = prepared.singleChange().node();
     return writer -> {
       writer.writeBuffer(node.data());
       node.writeStat(writer);

@@ -20,6 +20,6 @@ final class SetAclHandler implements ZkWriteRequestHandler<SetAcl.Request> {
 
   @Override
   public ZkResponseBody buildResponse(SetAcl.Request request, PreparedZkTxn prepared) {
-    return ZnodeChangeExtractor.singleChange(prepared).node()::writeStat;
+    return prepared.singleChange().node()::writeStat;
   }
 }

@@ -20,6 +20,6 @@ final class SetDataHandler implements ZkWriteRequestHandler<SetData.Request> {
 
   @Override
   public ZkResponseBody buildResponse(SetData.Request request, PreparedZkTxn prepared) {
-    return ZnodeChangeExtractor.singleChange(prepared).node()::writeStat;
+    return prepared.singleChange().node()::writeStat;
   }
 }
