@@ -13,7 +13,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import org.jctools.queues.MpscUnboundedArrayQueue;
@@ -63,9 +62,9 @@ public final class Lane implements Executor, AutoCloseable {
   private final BiConsumer<Lane, Throwable> onFailure;
   private final MpscUnboundedArrayQueue<Runnable> queue =
       new MpscUnboundedArrayQueue<>(QUEUE_CHUNK_SIZE);
-  private final PriorityQueue<ScheduledTaskHandle> timers = new PriorityQueue<>();
+  private final PriorityQueue<ScheduledTaskHandle> timers =
+      new PriorityQueue<>(ScheduledTaskHandle::compareTo);
   private final List<Runnable> drainedHooks = new ArrayList<>();
-  private final LongAdder rejected = new LongAdder();
   private final CountDownLatch stopped = new CountDownLatch(1);
 
   private final AtomicReference<@Nullable Thread> holder = new AtomicReference<>();
@@ -147,12 +146,10 @@ public final class Lane implements Executor, AutoCloseable {
   /**
    * Submits new work unless the queue is full.
    *
-   * @return false if the task was rejected; the rejection is counted, and the caller should stop
-   *     reading from the sender
+   * @return false if the task was rejected; the caller should stop reading from the sender
    */
   public boolean tryExecute(Runnable task) {
     if (closing || queue.size() >= capacity) {
-      rejected.increment();
       return false;
     }
     execute(task);
@@ -237,7 +234,6 @@ public final class Lane implements Executor, AutoCloseable {
    */
   public boolean tryExecuteInline(Runnable task) {
     if (closing || queue.size() >= capacity) {
-      rejected.increment();
       return false;
     }
     executeInline(task);
@@ -393,11 +389,6 @@ public final class Lane implements Executor, AutoCloseable {
    */
   public boolean hasPendingWork() {
     return closing || !queue.isEmpty();
-  }
-
-  /** Returns the number of tasks rejected because the queue was full. */
-  public long rejectedCount() {
-    return rejected.sum();
   }
 
   /** Returns whether some thread is running the lane's tasks. */

@@ -1,7 +1,7 @@
 package io.castellan.server.lane;
 
 /** A task scheduled on a lane. Owned by that lane. */
-public final class ScheduledTaskHandle implements Comparable<ScheduledTaskHandle> {
+public final class ScheduledTaskHandle {
   final long deadlineNanos;
   final long sequence;
   final Runnable task;
@@ -24,19 +24,8 @@ public final class ScheduledTaskHandle implements Comparable<ScheduledTaskHandle
     return cancelled;
   }
 
-  @Override
-  public int compareTo(ScheduledTaskHandle other) {
+  int compareTo(ScheduledTaskHandle other) {
     int byDeadline = Long.compare(deadlineNanos - other.deadlineNanos, 0);
     return byDeadline != 0 ? byDeadline : Long.compare(sequence, other.sequence);
-  }
-
-  @Override
-  public boolean equals(Object other) {
-    return this == other;
-  }
-
-  @Override
-  public int hashCode() {
-    return Long.hashCode(sequence);
   }
 }

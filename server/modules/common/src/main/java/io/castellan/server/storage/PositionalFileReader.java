@@ -36,11 +36,6 @@ public final class PositionalFileReader implements AutoCloseable {
     return path;
   }
 
-  /** Returns the underlying FileChannel, so that callers can send the file with sendfile. */
-  public FileChannel channel() {
-    return channel;
-  }
-
   /** Returns the file's size in bytes. */
   public long size() {
     try {

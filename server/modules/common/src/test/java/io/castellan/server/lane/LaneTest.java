@@ -46,7 +46,6 @@ class LaneTest {
     assertFalse(lane.tryExecute(() -> {}));
     lane.execute(() -> {});
 
-    assertEquals(1, lane.rejectedCount());
     assertEquals(2, lane.depth());
   }
 

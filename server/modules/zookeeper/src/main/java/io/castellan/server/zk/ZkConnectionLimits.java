@@ -45,8 +45,4 @@ final class ZkConnectionLimits {
     totalCount.decrementAndGet();
     countByAddress.computeIfPresent(address, (key, count) -> count == 1 ? null : count - 1);
   }
-
-  int count() {
-    return totalCount.get();
-  }
 }

@@ -39,11 +39,6 @@ public final class MBeanRegistry {
         && (HAS_JMX_EXPORTER_AGENT || !MBeanServerFactory.findMBeanServer(null).isEmpty());
   }
 
-  /** Returns whether this registry has registered an MBean with this name. */
-  public boolean isRegistered(ObjectName name) {
-    return registered.contains(name);
-  }
-
   /** Registers an MBean unless its name is already registered. Call only if JMX is active. */
   public void register(ObjectName name, DynamicMBean bean) {
     if (registered.contains(name)) {

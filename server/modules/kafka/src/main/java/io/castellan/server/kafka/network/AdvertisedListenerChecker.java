@@ -4,7 +4,6 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.UnknownHostException;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -139,12 +138,5 @@ public final class AdvertisedListenerChecker {
         advertised.address,
         listener,
         reason);
-  }
-
-  /** Returns the advertised address of each listener. */
-  Map<String, String> advertisedAddresses() {
-    Map<String, String> advertised = new HashMap<>();
-    advertisedByListener.forEach((listener, each) -> advertised.put(listener, each.address));
-    return advertised;
   }
 }

@@ -61,10 +61,6 @@ record AdminServerCommandResponse(
     return of(fields);
   }
 
-  static AdminServerCommandResponse empty() {
-    return of(new LinkedHashMap<>());
-  }
-
   static AdminServerCommandResponse error(String error) {
     return error(OK, error);
   }

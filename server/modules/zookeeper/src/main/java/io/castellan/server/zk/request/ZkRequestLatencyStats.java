@@ -35,14 +35,6 @@ public final class ZkRequestLatencyStats {
     return maxMs;
   }
 
-  public long count() {
-    return count;
-  }
-
-  public long totalMs() {
-    return totalMs;
-  }
-
   /** Returns the mean latency, or 0 before the first request. */
   public double averageMs() {
     return count == 0 ? 0 : (double) totalMs / count;

@@ -179,13 +179,6 @@ public final class SessionTracker {
     return expired;
   }
 
-  /**
-   * Returns the earliest deadline of a global session, or {@link Long#MAX_VALUE} if there is none.
-   */
-  public long nextDeadlineMs() {
-    return byDeadline.isEmpty() ? Long.MAX_VALUE : byDeadline.firstKey();
-  }
-
   /** Returns the tick length. Session expiry deadlines are rounded up to a multiple of it. */
   public int tickMs() {
     return tickMs;

@@ -152,11 +152,6 @@ public final class TxnLogFileReader implements AutoCloseable {
     return position;
   }
 
-  /** Returns the zxid of the last valid entry, or {@link Long#MIN_VALUE} if there is none. */
-  public long lastZxid() {
-    return lastZxid;
-  }
-
   /** Returns the number of valid entries read so far. */
   public long entryCount() {
     return entryCount;

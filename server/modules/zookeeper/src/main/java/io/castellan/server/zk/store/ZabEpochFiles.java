@@ -38,15 +38,6 @@ public final class ZabEpochFiles {
   /**
    * Creates an accessor for the acceptedEpoch and currentEpoch files, which need not exist yet.
    *
-   * @param snapshotDirectory the snapshot directory of the {@link ZkDataDirLayout}
-   */
-  public ZabEpochFiles(Path snapshotDirectory) {
-    this(snapshotDirectory, () -> {});
-  }
-
-  /**
-   * Creates an accessor for the acceptedEpoch and currentEpoch files.
-   *
    * @param ensureDirectory runs before each write, to recreate the directory if it was deleted
    */
   ZabEpochFiles(Path snapshotDirectory, Runnable ensureDirectory) {

@@ -34,7 +34,7 @@ class ZkSessionTrackingTest {
     SessionTracker tracker = new SessionTracker(TICK_MS);
     SessionTrackerEntry session = tracker.add(7, 5000, 100);
     assertEquals(List.of(), tracker.expired(5100));
-    assertEquals(6000, tracker.nextDeadlineMs());
+    assertEquals(List.of(), tracker.expired(5999));
     assertEquals(List.of(session), tracker.expired(6000));
   }
 
@@ -58,7 +58,7 @@ class ZkSessionTrackingTest {
     assertTrue(session.isClosing());
     tracker.remove(7);
     assertEquals(0, tracker.count());
-    assertEquals(Long.MAX_VALUE, tracker.nextDeadlineMs());
+    assertEquals(List.of(), tracker.expired(Long.MAX_VALUE));
   }
 
   private static String password(long sessionId) {
