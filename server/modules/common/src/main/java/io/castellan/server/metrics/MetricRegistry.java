@@ -163,9 +163,9 @@ public final class MetricRegistry {
    * Declares a ZooKeeper counter metric that has a separate count for each key, such as each
    * namespace. Only one thread may update it.
    */
-  public BoundedLabeledCounters counterSet(String name, int maxKeys) {
-    BoundedLabeledCounters counters = new BoundedLabeledCounters(maxKeys);
-    onReset(counters::reset);
+  public KeyedMetrics<SingleWriterCounter> counterSet(String name, int maxKeys) {
+    KeyedMetrics<SingleWriterCounter> counters = new KeyedMetrics<>(maxKeys, SingleWriterCounter::new);
+    onReset(() -> counters.byKey().values().forEach(SingleWriterCounter::reset));
     forEachKey(counters::byKey).counter(describe(name), "", entry -> entry.getValue().value());
     return counters;
   }
@@ -200,10 +200,10 @@ public final class MetricRegistry {
    * Declares a ZooKeeper summary metric that has separate statistics for each key, such as each
    * namespace. Only one thread may update it.
    */
-  public LabeledSummaryMetricFamily summarySet(
+  public KeyedMetrics<SummaryMetric> summarySet(
       String name, SummaryMetric.Detail detail, int maxKeys) {
-    LabeledSummaryMetricFamily summaries = new LabeledSummaryMetricFamily(maxKeys);
-    onReset(summaries::reset);
+    KeyedMetrics<SummaryMetric> summaries = new KeyedMetrics<>(maxKeys, SummaryMetric::new);
+    onReset(() -> summaries.byKey().values().forEach(SummaryMetric::reset));
     forEachKey(summaries::byKey).add(describe(name), detail.type(), "", Map.Entry::getValue);
     return summaries;
   }

@@ -146,7 +146,7 @@ class MetricRegistryTest {
 
   @Test
   void keyedSummaryMetricIgnoresKeysBeyondItsLimit() {
-    LabeledSummaryMetricFamily set = registry.summarySet("per_key", SummaryMetric.Detail.BASIC, 2);
+    KeyedMetrics<SummaryMetric> set = registry.summarySet("per_key", SummaryMetric.Detail.BASIC, 2);
     for (String key : new String[] {"a", "b", "c", "a"}) {
       SummaryMetric summary = set.of(key);
       if (summary != null) {

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.metrics;
 
-import io.castellan.server.metrics.LabeledSummaryMetricFamily;
+import io.castellan.server.metrics.KeyedMetrics;
 import io.castellan.server.metrics.SummaryMetric;
 import org.jspecify.annotations.Nullable;
 
@@ -28,11 +28,11 @@ public final class ZkPerNamespaceTrafficMetrics {
   private static final int SLOTS = 4 * MAX_NAMESPACES;
   private static final int HASH_FACTOR = 31;
 
-  private final LabeledSummaryMetricFamily summarySet;
+  private final KeyedMetrics<SummaryMetric> summarySet;
   private final @Nullable String[] names = new @Nullable String[SLOTS];
   private final @Nullable SummaryMetric[] summaries = new @Nullable SummaryMetric[SLOTS];
 
-  ZkPerNamespaceTrafficMetrics(LabeledSummaryMetricFamily summarySet) {
+  ZkPerNamespaceTrafficMetrics(KeyedMetrics<SummaryMetric> summarySet) {
     this.summarySet = summarySet;
   }
 

@@ -3,7 +3,7 @@ package io.castellan.server.zk.metrics;
 import static io.castellan.server.metrics.SummaryMetric.Detail.ADVANCED;
 import static io.castellan.server.metrics.SummaryMetric.Detail.BASIC;
 
-import io.castellan.server.metrics.BoundedLabeledCounters;
+import io.castellan.server.metrics.KeyedMetrics;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.SingleWriterCounter;
 import io.castellan.server.metrics.SummaryMetric;
@@ -34,7 +34,7 @@ public final class ZkRequestProcessingMetrics {
   private final SummaryMetric childrenChangedWatchCount;
   private final SingleWriterCounter revalidatedConnections;
   private final SingleWriterCounter wrongEnsemble;
-  private final BoundedLabeledCounters quotaErrors;
+  private final KeyedMetrics<SingleWriterCounter> quotaErrors;
   private final ZkPerNamespaceTrafficMetrics readBytes;
   private final ZkPerNamespaceTrafficMetrics writtenBytes;
 
@@ -187,7 +187,10 @@ public final class ZkRequestProcessingMetrics {
     int slash = path.indexOf('/', 1);
     String namespace = path.substring(1, slash < 0 ? path.length() : slash);
     if (namespace.length() <= ZkPerNamespaceTrafficMetrics.MAX_NAME_LENGTH) {
-      quotaErrors.increment(namespace);
+      SingleWriterCounter counter = quotaErrors.of(namespace);
+if (counter != null) {
+counter.increment();
+}
     }
   }
 
