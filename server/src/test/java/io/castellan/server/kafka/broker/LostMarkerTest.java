@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -102,6 +103,28 @@ class LostMarkerTest {
     }
   }
 
+  @Test
+  void transactionInProgressSurvivesRestartWithCompactedCoordinatorLog() throws Exception {
+    try (SingleBrokerTestCluster cluster = new SingleBrokerTestCluster(root, CONFIG);
+        KafkaProducer<String, String> producer = producer(cluster.bootstrap())) {
+      transact(producer, "committed", true);
+      producer.beginTransaction();
+      send(producer, "first");
+      cluster.restartAsIfKilled(
+          logDir -> {
+            // Compaction leaves the commit's last record, and does not touch the active segment.
+            Path file =
+                SegmentFiles.path(logDir.resolve("__transaction_state-0"), 0, SegmentFiles.LOG);
+            byte[] bytes = Files.readAllBytes(file);
+            Files.write(file, Arrays.copyOfRange(bytes, positionOf(bytes, 3), bytes.length));
+          });
+      send(producer, "second");
+      producer.abortTransaction();
+      transact(producer, "after", true);
+      assertEquals(List.of("committed", "after"), read(cluster.bootstrap(), 7));
+    }
+  }
+
   /** The coordinator keeps the producer's id, and with two batches the transaction's start too. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
@@ -150,14 +173,18 @@ class LostMarkerTest {
   /** Cuts a log inside the batch that follows the given number. */
   private static void keepBatches(Path partition, int count) throws IOException {
     Path file = SegmentFiles.path(partition, 0, SegmentFiles.LOG);
-    ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
-    int position = 0;
-    for (int i = 0; i < count; i++) {
-      position += RecordBatch.LOG_OVERHEAD + bytes.getInt(position + Long.BYTES);
-    }
+    int position = positionOf(Files.readAllBytes(file), count);
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       channel.truncate(position + 1);
     }
+  }
+
+  private static int positionOf(byte[] log, int batch) {
+    int position = 0;
+    for (int i = 0; i < batch; i++) {
+      position += RecordBatch.LOG_OVERHEAD + ByteBuffer.wrap(log).getInt(position + Long.BYTES);
+    }
+    return position;
   }
 
   private static KafkaProducer<String, String> producer(String bootstrap) {

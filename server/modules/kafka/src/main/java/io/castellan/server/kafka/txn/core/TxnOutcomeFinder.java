@@ -12,6 +12,9 @@ import org.jspecify.annotations.Nullable;
  * of several transactions, and in transaction V1 they all have one epoch. Every transaction that
  * includes a partition writes a marker there, so the open one is the first of them after the
  * producer's last marker. If the timestamps leave several candidates, an abort among them wins.
+ *
+ * <p>A transaction in progress at the coordinator is taken to be the open one, unless the log shows
+ * otherwise. A marker written in error would split it, and its producer would not be told.
  */
 public final class TxnOutcomeFinder {
   /** How far fencing raises the epoch of a marker above that of the transaction's records. */
@@ -52,6 +55,12 @@ public final class TxnOutcomeFinder {
   /** When the last completed transaction that includes the partition was decided. */
   private long previousPrepareMs = Long.MIN_VALUE;
 
+  /**
+   * Whether the log has the transaction of the producer's last marker, or the start of an epoch if
+   * there is no marker. Compaction or a wrong clock make it false.
+   */
+  private boolean anchored;
+
   private @Nullable Outcome outcome;
 
   /**
@@ -90,7 +99,8 @@ public final class TxnOutcomeFinder {
     transactionalId = record.id();
     KafkaTransactionState state = record.state();
     if (state == KafkaTransactionState.ONGOING || state.isPrepared()) {
-      if (first == null) {
+      // Compaction may overtake the read, and remove the end of the previous transaction.
+      if (first == null || first.startMs() != record.startMs()) {
         begin(record, timestampMs);
       }
       includesPartition = record.partitions().contains(open.partition);
@@ -99,20 +109,29 @@ public final class TxnOutcomeFinder {
       preparedCommit = state.isCommit();
       return;
     }
-    if (state.isComplete() && isFirstRecord) {
-      // Compaction has removed the records that list the partitions.
+    if (!state.isComplete()) {
+      anchored |= open.lastMarkerMs == Long.MIN_VALUE;
+    } else if (isFirstRecord) {
+      // Compaction has removed the partitions, and the time of the decision.
       begin(record, record.startMs());
       includesPartition = true;
+      prepareMs = startMs;
       markerEpoch = record.epoch();
-    }
-    if (state.isComplete() && first != null && includesPartition) {
+      onComplete(state);
+    } else if (first != null && includesPartition) {
       prepareMs = Math.min(prepareMs, timestampMs);
-      if (isCandidate() && (outcome == null || (outcome.committed && !state.isCommit()))) {
-        outcome = new Outcome(state.isCommit(), markerEpoch);
-      }
+      onComplete(state);
+      anchored |=
+          open.lastMarkerMs >= prepareMs - skewMs && open.lastMarkerMs <= timestampMs + skewMs;
       previousPrepareMs = prepareMs;
     }
     first = null;
+  }
+
+  private void onComplete(KafkaTransactionState state) {
+    if (isCandidate() && (outcome == null || (outcome.committed && !state.isCommit()))) {
+      outcome = new Outcome(state.isCommit(), markerEpoch);
+    }
   }
 
   private void begin(TransactionMetadata record, long timestampMs) {
@@ -126,8 +145,12 @@ public final class TxnOutcomeFinder {
       return false;
     }
     int bump = first.epoch() - open.epoch;
-    return bump >= 0
-        && bump <= (first.state() == KafkaTransactionState.ONGOING ? 0 : MAX_EPOCH_BUMP);
+    if (first.state() == KafkaTransactionState.ONGOING) {
+      return bump == 0;
+    }
+    // In transaction V2, a decision with the open transaction's epoch ended the one before it.
+    int ownBump = first.epochBump().bumpsEpoch() ? 1 : 0;
+    return bump >= ownBump && bump <= (first.state().isCommit() ? ownBump : MAX_EPOCH_BUMP);
   }
 
   private boolean isCandidate() {
@@ -152,22 +175,29 @@ public final class TxnOutcomeFinder {
    * fenced.
    */
   public @Nullable Outcome outcome() {
-    boolean inProgress =
-        isCandidate() && !(open.mayHaveLostTail && startMs > open.sinceMs + skewMs);
-    // Without a sign of loss, only the timestamps of a single clock may end a transaction early.
-    boolean exact = skewMs == 0 && open.lastMarkerMs >= 0;
-    if (!open.mayHaveLostTail && (exact ? inProgress : matches())) {
-      return null;
-    }
-    if (outcome != null && !(outcome.committed && inProgress)) {
-      return outcome;
-    }
-    if (inProgress && prepareMs != Long.MAX_VALUE) {
+    if (matches() && !isLaterTransaction()) {
       // The coordinator may be waiting only for other partitions, and not send this marker again.
-      return new Outcome(preparedCommit, markerEpoch);
+      return open.mayHaveLostTail && prepareMs != Long.MAX_VALUE
+          ? new Outcome(preparedCommit, markerEpoch)
+          : null;
     }
-    return inProgress
-        ? null
+    return outcome != null
+        ? outcome
         : new Outcome(false, (short) Math.min(open.epoch + 1, Short.MAX_VALUE));
+  }
+
+  /** Returns true if the coordinator's transaction in progress began after the open one ended. */
+  private boolean isLaterTransaction() {
+    if (skewMs == 0 && open.mayHaveLostTail && startMs > open.sinceMs) {
+      return true;
+    }
+    if (!anchored || outcome == null || isCandidate()) {
+      return false;
+    }
+    // Two clocks may differ by more than is assumed, so they never commit a producer's records
+    // early, and abort them only after a sign of loss.
+    return skewMs == 0
+        ? open.mayHaveLostTail || open.lastMarkerMs >= 0
+        : open.mayHaveLostTail && !outcome.committed;
   }
 }
