@@ -148,11 +148,16 @@ final class TxnExpirationManager {
         });
   }
 
-  /** Aborts every open transaction and fences its producer. */
+  /**
+   * Aborts the open transactions and fences their producers. Those of a two-phase commit (KIP-939),
+   * which Apache Kafka stores with the largest timeout, are for their external coordinator to end.
+   */
   void abortAll(long nowMs, CoordinatorResult out) {
     for (TransactionMetadataCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
-      if (current != null && current.state() == KafkaTransactionState.ONGOING) {
+      if (current != null
+          && current.state() == KafkaTransactionState.ONGOING
+          && current.timeoutMs() != Integer.MAX_VALUE) {
         log.warn(
             "Aborting a transaction whose latest state may have been lost in a crash transactionalId={} producerId={}",
             entry.id,

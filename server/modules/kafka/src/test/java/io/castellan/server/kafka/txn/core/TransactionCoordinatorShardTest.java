@@ -301,6 +301,18 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
+  void lostTailAbortsOpenTransactionsExceptThoseOfTwoPhaseCommit() {
+    for (int timeoutMs : new int[] {Integer.MAX_VALUE, 3_000}) {
+      store(TransactionMetadata.empty("x", 9, (short) 0, timeoutMs, nowMs));
+      assertEquals(ErrorCode.NONE, addPartition(9, 0));
+      CoordinatorResult out = new CoordinatorResult();
+      shard.onTailLost(nowMs, out);
+      applyEffects(out);
+      assertEquals(timeoutMs == 3_000 ? 1 : 0, sent.size());
+    }
+  }
+
+  @Test
   void replayingUnparsableLogRecordThrowsAndLeavesTransactionOngoing() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     assertEquals(ErrorCode.NONE, addPartition(70, 0));
