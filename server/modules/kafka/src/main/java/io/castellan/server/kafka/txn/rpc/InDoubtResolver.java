@@ -17,6 +17,7 @@ import io.castellan.server.kafka.txn.core.TxnOutcomeFinder;
 import io.castellan.server.lane.Lane;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,12 +45,19 @@ public final class InDoubtResolver implements AutoCloseable {
   /** How far back to search a log that shows no sign of loss, so that a restart stays quick. */
   private static final int MAX_SEARCH_OFFSETS = 100_000;
 
+  /** A producer without an earlier marker would otherwise wait for a read of the whole log. */
+  private static final int MAX_SEARCH_OFFSETS_AFTER_LOSS = 10_000_000;
+
   private final Lane lane;
   private final Supplier<ClusterImage> cluster;
   private final TxnLogReader reader;
   private final TxnMarkerAppender appender;
   private final Map<InDoubtTransaction, TxnOutcomeFinder.OpenTransaction> pending =
       new LinkedHashMap<>();
+
+  /** The coordinators that know no pending producer, and that a retry need not read again. */
+  private final BitSet searched = new BitSet();
+
   private boolean scheduled;
   private int backoffMs = MIN_BACKOFF_MS;
   private volatile boolean closed;
@@ -72,7 +80,9 @@ public final class InDoubtResolver implements AutoCloseable {
                   transaction.partition().view(),
                   producer.producerId(),
                   producer.txnFirstOffset(),
-                  transaction.mayHaveLostTail() ? Long.MAX_VALUE : MAX_SEARCH_OFFSETS);
+                  transaction.mayHaveLostTail()
+                      ? MAX_SEARCH_OFFSETS_AFTER_LOSS
+                      : MAX_SEARCH_OFFSETS);
           pending.put(
               transaction,
               new TxnOutcomeFinder.OpenTransaction(
@@ -82,6 +92,7 @@ public final class InDoubtResolver implements AutoCloseable {
                   lastMarkerMs,
                   transaction.mayHaveLostTail(),
                   transaction.sinceMs()));
+          searched.clear();
           schedule();
         });
   }
@@ -129,7 +140,9 @@ public final class InDoubtResolver implements AutoCloseable {
       if (closed || pending.isEmpty()) {
         return failure;
       }
-      ErrorCode error = search(image, partition);
+      ErrorCode error =
+          searched.get(partition.partition()) ? ErrorCode.NONE : search(image, partition);
+      searched.set(partition.partition(), error == ErrorCode.NONE);
       failure =
           error == ErrorCode.NONE || failure == ErrorCode.TOPIC_AUTHORIZATION_FAILED
               ? failure

@@ -78,7 +78,7 @@ public final class TxnLogReader {
       return ErrorCode.LEADER_NOT_AVAILABLE;
     }
     try {
-      readRemote(client, partition.partition(), sink);
+      readRemote(client, partition, sink);
       return ErrorCode.NONE;
     } catch (ReadException e) {
       return e.error;
@@ -87,12 +87,13 @@ public final class TxnLogReader {
     }
   }
 
-  private static void readRemote(BrokerClient client, int partition, CoordinatorLog.BatchSink sink)
+  private static void readRemote(
+      BrokerClient client, PartitionImage partition, CoordinatorLog.BatchSink sink)
       throws ReadException, InvalidRecordException {
     long end = listOffset(client, partition, LATEST);
     long offset = end == 0 ? 0 : listOffset(client, partition, EARLIEST);
     while (offset < end) {
-      ByteBuf batches = fetch(client, partition, offset);
+      ByteBuf batches = fetch(client, partition.partition(), offset);
       long from = offset;
       int wholeBytes = 0;
       for (Records records = new Records().wrap(batches); records.next(); ) {
@@ -107,12 +108,15 @@ public final class TxnLogReader {
     }
   }
 
-  private static long listOffset(BrokerClient client, int partition, long timestamp)
+  private static long listOffset(BrokerClient client, PartitionImage partition, long timestamp)
       throws ReadException {
+    // The epoch fences a former leader, whose log would lack transactions in progress.
     var topic =
         new ListOffsets.Request.Topic(
             TransactionStateTopic.NAME,
-            List.of(new ListOffsets.Request.Partition(partition, -1, timestamp, 1)));
+            List.of(
+                new ListOffsets.Request.Partition(
+                    partition.partition(), partition.leaderEpoch(), timestamp, 1)));
     ListOffsets.Response.PartitionResponse result =
         call(
             client,
