@@ -17,7 +17,8 @@ import java.util.Map;
 public final class OffsetCheckpointFile {
   /**
    * The topic of the entry that holds the checksum of the others. No topic can have this name, so
-   * Apache Kafka ignores the entry, and drops it when it writes the file.
+   * Apache Kafka ignores the entry, and drops it when it writes the file. The exception is a
+   * truncation below a cleaner offset, after which the stale entry costs a compaction.
    */
   private static final String CHECKSUM = "#crc32c";
 

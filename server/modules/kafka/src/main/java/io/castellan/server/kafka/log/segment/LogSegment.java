@@ -754,12 +754,13 @@ public final class LogSegment {
   }
 
   /**
-   * Repeats a search without the index, which is to blame if the batches then lead to the offset.
+   * Repeats a search without the index, which is to blame if the search then ends elsewhere. The
+   * header of a compressed message set has its last offset, so a right entry can seem too late.
    */
   private @Nullable SegmentBatchHeaderCursor findFromStart(int from, long offset, int endPosition) {
     boolean fromIndex = from == positionOf(offset);
     SegmentBatchHeaderCursor cursor = findFrom(0, offset, endPosition);
-    if (cursor != null && fromIndex) {
+    if (cursor != null && fromIndex && cursor.position() != from) {
       onWrongEntry(indexes.offsets());
     }
     return cursor;

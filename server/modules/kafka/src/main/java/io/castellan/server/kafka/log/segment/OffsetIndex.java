@@ -65,6 +65,9 @@ public final class OffsetIndex extends SparseIndex {
   /** Returns the file position from which to scan for the batch that contains an offset. */
   int lookup(long offset) {
     long relative = offset - baseOffset;
+    if (relative <= 0) {
+      return 0;
+    }
     // The search ends on the last index entry for which this predicate is true. Saving each match's
     // position here avoids reading that entry from the file again.
     int[] position = {0};

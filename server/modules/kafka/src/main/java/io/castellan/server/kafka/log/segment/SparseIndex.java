@@ -91,6 +91,8 @@ public abstract class SparseIndex {
         return false;
       }
       entries = new Entries((int) (size / entryBytes), NONE.tail, 0);
+      // Startup looks up the end of every segment, and should not search a cold file for it.
+      lastFound = Math.max(0, entries.inFile - 1);
       return true;
     } catch (NoSuchFileException e) {
       return false;

@@ -1,6 +1,9 @@
 package io.castellan.server.kafka.log.segment;
 
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.PartitionLogFixture;
@@ -9,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -41,5 +45,42 @@ class CorruptOffsetIndexTest {
 
       assertEquals(List.of("2:c", "3:d", "4:e"), test.read(2, FetchIsolation.LOG_END));
     }
+  }
+
+  /**
+   * Apache Kafka 0.10 indexes a compressed set by its first offset, and its header has the last.
+   */
+  @Test
+  void entryBelowItsBatchHeaderIsNotDamage() throws IOException {
+    try (PartitionLogFixture test = PartitionLogFixture.create(root, "index.interval.bytes", "1")) {
+      test.appendValues(PartitionLogFixture.NOW, "a");
+      test.appendValues(PartitionLogFixture.NOW, "b");
+      test.log.close();
+      Path file = SegmentFiles.path(test.directory, 0, SegmentFiles.LOG);
+      Files.write(file, ByteBuffer.wrap(Files.readAllBytes(file)).putLong(72, 5).array());
+
+      LogSegment segment = LogSegment.open(file, 0, PartitionLogFixture.NOW);
+      assertTrue(segment.loadIndexes(Long.MAX_VALUE));
+      assertEquals(72, requireNonNull(segment.find(1, segment.sizeInBytes())).position());
+      assertNull(segment.damagedIndex());
+      segment.release();
+    }
+  }
+
+  /** A binary search would cost a start about nine more cold reads for each full segment. */
+  @Test
+  void endsOfALoadedIndexAreFoundWithoutReadingItsMiddle() throws IOException {
+    int count = 4096;
+    ByteBuffer entries = ByteBuffer.allocate(count * OffsetIndex.ENTRY_BYTES);
+    for (int i = 1; i <= count; i++) {
+      // A search that reads an entry in the middle goes astray.
+      entries.putInt(i == 1 || i == count ? i : i < count / 4 ? Integer.MAX_VALUE : 0).putInt(i);
+    }
+    OffsetIndex index =
+        new OffsetIndex(Files.write(root.resolve("i"), entries.array()), 0, () -> {});
+    assertTrue(index.load());
+    assertEquals(count, index.lookup(count));
+    assertEquals(0, index.lookup(0));
+    index.close();
   }
 }
