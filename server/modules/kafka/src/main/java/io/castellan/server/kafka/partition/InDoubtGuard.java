@@ -26,7 +26,7 @@ final class InDoubtGuard {
 
   private final Partition partition;
   private final HostedPartitionRegistry registry;
-  private final long lostTailOffset;
+  private volatile long lostTailOffset;
 
   /** The transactions in doubt, by producer id. */
   private final Map<Long, InDoubtTransaction> transactions = new HashMap<>();
@@ -40,7 +40,7 @@ final class InDoubtGuard {
     this.lostTailOffset = lostTailOffset;
   }
 
-  /** See {@link PartitionLog#lostTailOffset}. Thread-safe. */
+  /** See {@link PartitionLog#lostTailOffset}; -1 once this replica has followed. Thread-safe. */
   long lostTailOffset() {
     return lostTailOffset;
   }
@@ -48,6 +48,10 @@ final class InDoubtGuard {
   /** Doubts every open transaction, if no earlier leader vouches for the end of this log. */
   void onRoleChange(PartitionRole before, PartitionRole after, int brokerId) {
     overtaken.clear();
+    if (after.isFollower()) {
+      // The leader has what this replica may have lost.
+      lostTailOffset = -1;
+    }
     if (!after.isLeader()) {
       transactions.clear();
     } else if (!before.isLeader()
