@@ -26,8 +26,8 @@ public final class LoadGuard {
   public static final class HeapTooSmall extends Error {
     private static final long serialVersionUID = 1L;
 
-    private HeapTooSmall(String message) {
-      super(message, null, false, false);
+    public HeapTooSmall(String what, long stateBytes) {
+      super(advice(what, stateBytes), null, false, false);
     }
   }
 
@@ -43,7 +43,7 @@ public final class LoadGuard {
    * @param storedBytes returns the size of all data to load, to extrapolate from what has been read
    */
   public LoadGuard(StateBudget budget, LongSupplier storedBytes) {
-    this(budget, storedBytes, LoadGuard::isHeapFull);
+    this(budget, storedBytes, () -> lacksRoom(0));
   }
 
   LoadGuard(StateBudget budget, LongSupplier storedBytes, BooleanSupplier isHeapFull) {
@@ -74,7 +74,7 @@ public final class LoadGuard {
     if (isHeapFull.getAsBoolean()) {
       double remainingFactor =
           Math.max(1, (double) storedBytes.getAsLong() / Math.max(1, readBytes.sum()));
-      throw new HeapTooSmall(advice(budget.largest().label(), (long) (used * remainingFactor)));
+      throw new HeapTooSmall(budget.largest().label(), (long) (used * remainingFactor));
     }
   }
 
@@ -89,19 +89,20 @@ public final class LoadGuard {
         + "m";
   }
 
-  private static boolean isHeapFull() {
-    if (hasFreeHeap()) {
+  /** Returns true if the heap would be nearly full with this much more. May collect garbage. */
+  public static boolean lacksRoom(long bytes) {
+    if (hasFreeHeap(bytes)) {
       return false;
     }
     // The reference shows whether the JVM honors the request; garbage must not end a load.
     WeakReference<Object> garbage = new WeakReference<>(new Object());
     System.gc();
-    return garbage.get() == null && !hasFreeHeap();
+    return garbage.get() == null && !hasFreeHeap(bytes);
   }
 
-  private static boolean hasFreeHeap() {
+  private static boolean hasFreeHeap(long bytes) {
     Runtime runtime = Runtime.getRuntime();
     long free = runtime.maxMemory() - runtime.totalMemory() + runtime.freeMemory();
-    return free > Math.max(MIN_FREE_BYTES, runtime.maxMemory() / FREE_DIVISOR);
+    return free - bytes > Math.max(MIN_FREE_BYTES, runtime.maxMemory() / FREE_DIVISOR);
   }
 }

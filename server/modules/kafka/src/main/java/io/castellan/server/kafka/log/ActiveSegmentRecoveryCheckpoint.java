@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log;
 
+import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.kafka.log.producer.ProducerStateEntry;
 import io.castellan.server.kafka.log.segment.PostRecoverySegmentCrcCheck;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
@@ -119,7 +120,7 @@ record ActiveSegmentRecoveryCheckpoint(
   static @Nullable ActiveSegmentRecoveryCheckpoint read(Path directory, String bootId) {
     Path path = directory.resolve(FILE);
     try {
-      byte[] bytes = Files.readAllBytes(path);
+      byte[] bytes = ProducerBudget.read(path);
       CRC32C crc = new CRC32C();
       crc.update(bytes, CRC_BYTES, Math.max(0, bytes.length - CRC_BYTES));
       DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
@@ -149,6 +150,7 @@ record ActiveSegmentRecoveryCheckpoint(
     List<ProducerStateEntry> producers = new ArrayList<>();
     for (int remaining = in.readInt(); remaining > 0; remaining--) {
       producers.add(readProducer(in));
+      ProducerBudget.onLoaded(producers.size());
     }
     return new ActiveSegmentRecoveryCheckpoint(offset, epochs, producers);
   }

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.log;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.kafka.log.producer.ProducerStateManager;
 import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
@@ -97,6 +98,9 @@ final class ProducerStateRebuilder {
       return null;
     }
     RecordBatch batch = cursor.batch();
+    if (producers.get(batch.producerId()) == null) {
+      ProducerBudget.onLoaded(producers.all().size());
+    }
     if (!batch.isControl()) {
       return producers.apply(batch, null);
     }

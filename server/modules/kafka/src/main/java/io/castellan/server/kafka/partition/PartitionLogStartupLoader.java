@@ -1,9 +1,13 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.log.producer.ProducerBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
@@ -51,6 +55,8 @@ final class PartitionLogStartupLoader {
   private final ConcurrentLinkedQueue<LoadedLog> loaded = new ConcurrentLinkedQueue<>();
   private final Map<TopicPartition, StorageException> corruptLogs = new ConcurrentHashMap<>();
   private final AtomicInteger done = new AtomicInteger();
+  private final LoadGuard guard = new LoadGuard(StateBudget.PROCESS, () -> 0);
+  private volatile @Nullable Error failure;
 
   /**
    * Creates a loader that opens the partition logs at startup.
@@ -104,6 +110,8 @@ final class PartitionLogStartupLoader {
             () -> {
               try {
                 loadLogs(directory, remaining);
+              } catch (Error e) {
+                failure = e;
               } finally {
                 finished.release();
               }
@@ -113,6 +121,10 @@ final class PartitionLogStartupLoader {
     groups.forEach(LaneGroup::start);
     await(finished, groups.stream().mapToInt(group -> group.all().size()).sum(), total, startedMs);
     groups.forEach(LaneGroup::close);
+    Error error = failure;
+    if (error != null) {
+      throw error instanceof LoadGuard.HeapTooSmall ? heapTooSmall() : error;
+    }
     if (total > 0) {
       log.info(
           "Loaded partition logs count={} corrupt={} ms={}",
@@ -120,6 +132,19 @@ final class PartitionLogStartupLoader {
           corruptLogs.size(),
           clock.monotonicMs() - startedMs);
     }
+  }
+
+  /** Names a heap for the producers of all logs, those that were not reached included. */
+  private LoadGuard.HeapTooSmall heapTooSmall() {
+    long bytes = StateBudget.PROCESS.used() - StateBudget.PROCESS.used(StateKind.PRODUCER_IDS);
+    for (LogDirectory directory : directories.online()) {
+      for (TopicPartition partition : directory.partitions()) {
+        bytes += ProducerBudget.storedBytes(directory.directoryOf(partition));
+      }
+    }
+    // After a crash the snapshots may lack most producers, but these have filled the heap.
+    return new LoadGuard.HeapTooSmall(
+        "partitions and producer ids", Math.max(bytes, Runtime.getRuntime().maxMemory()));
   }
 
   /** Returns the partitions to open. The others keep their files and checkpoint entries. */
@@ -174,7 +199,10 @@ final class PartitionLogStartupLoader {
 
   private void loadLogs(LogDirectory directory, ConcurrentLinkedQueue<TopicPartition> remaining) {
     TopicPartition partition;
-    while ((partition = remaining.poll()) != null && !directories.isOffline(directory)) {
+    while ((partition = remaining.poll()) != null
+        && !directories.isOffline(directory)
+        && failure == null) {
+      guard.check();
       StorageLane owner = laneAssigner.of(partition);
       try {
         directories.checkNoConflictingLog(partition);

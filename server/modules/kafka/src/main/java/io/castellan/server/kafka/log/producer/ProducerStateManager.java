@@ -75,6 +75,7 @@ public final class ProducerStateManager {
    */
   public void restore(ProducerStateEntry producer) {
     producers.put(producer.producerId, producer);
+    ProducerBudget.onLoaded(producers.size());
     if (producer.txnFirstOffset != ProducerStateEntry.NO_OFFSET) {
       openTxns.put(producer.txnFirstOffset, producer.producerId);
     }

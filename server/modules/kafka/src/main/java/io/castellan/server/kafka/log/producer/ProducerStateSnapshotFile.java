@@ -36,7 +36,7 @@ public final class ProducerStateSnapshotFile {
   private static final short VERSION = 1;
   private static final int HEADER_BYTES = 10;
   private static final int CRC_OFFSET = 2;
-  private static final int ENTRY_BYTES = 46;
+  static final int ENTRY_BYTES = 46;
 
   private ProducerStateSnapshotFile() {}
 
@@ -100,7 +100,7 @@ public final class ProducerStateSnapshotFile {
   public static @Nullable String read(Path path, ProducerStateManager producers) {
     ByteBuffer bytes;
     try {
-      bytes = ByteBuffer.wrap(Files.readAllBytes(path));
+      bytes = ByteBuffer.wrap(ProducerBudget.read(path));
     } catch (IOException e) {
       throw StorageException.failed("read", path, e);
     }

@@ -1,0 +1,92 @@
+package io.castellan.server.kafka.partition;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.heap.LoadGuard;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.LaneGroup;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests what a broker concludes from the logs that it finds at startup. */
+class LogStartupTest {
+  @TempDir Path root;
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void tornTailCountsAsLossOnlyUntilAnotherReplicaLeads(boolean followed) throws Exception {
+    Files.write(file(SegmentFiles.LOG), new byte[1]);
+    try (LogDirectories directories = LogDirectories.open(List.of(root));
+        LaneGroup lanes = lanes()) {
+      ReplicaManager replicas = TestReplicaManagerFactory.open(1, directories, lanes);
+      try {
+        if (followed) {
+          elect(replicas, 2, 1);
+        }
+        elect(replicas, 1, 2);
+        assertEquals(!followed, requireNonNull(replicas.registry().find("t", 0)).mayHaveLostTail());
+      } finally {
+        replicas.logManager().close();
+      }
+    }
+  }
+
+  @Test
+  void producerStateThatCannotFitNamesTheHeap() throws Exception {
+    // Sparse, and too long for an array on any heap.
+    long bytes = Math.max(Runtime.getRuntime().maxMemory(), 1L << 31) / 46 * 46 + 46;
+    try (RandomAccessFile file = new RandomAccessFile(file(SegmentFiles.SNAPSHOT).toFile(), "rw")) {
+      file.setLength(bytes);
+    }
+    try (LogDirectories directories = LogDirectories.open(List.of(root));
+        LaneGroup lanes = lanes()) {
+      String message =
+          String.valueOf(
+              assertThrows(
+                      LoadGuard.HeapTooSmall.class,
+                      () -> TestReplicaManagerFactory.open(1, directories, lanes))
+                  .getMessage());
+      long named = Long.parseLong(message.replaceAll(".*producer ids.*-Xmx|m$", ""));
+      assertTrue(named >= StateBudget.heapMibFor(bytes / 46 * 340), message);
+    }
+  }
+
+  private Path file(String suffix) throws Exception {
+    return SegmentFiles.path(Files.createDirectories(root.resolve("t-0")), 0, suffix);
+  }
+
+  private static LaneGroup lanes() {
+    return new LaneGroup("test-storage", 1, 1000, Clock.SYSTEM, (lane, error) -> {});
+  }
+
+  private static void elect(ReplicaManager replicas, int leader, int epoch) throws Exception {
+    var state =
+        new LeaderAndIsrPartitionState(
+            new TopicPartition("t", 0),
+            new Uuid(1, 2),
+            leader,
+            epoch,
+            List.of(leader),
+            List.of(1, 2),
+            epoch,
+            false,
+            Map.of());
+    assertEquals(
+        ErrorCode.NONE, replicas.becomeLeaderOrFollower(state).toCompletableFuture().get());
+  }
+}
