@@ -14,6 +14,14 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateKind;
+import io.castellan.server.kafka.controller.BrokerMembershipTestBase.NoOpSessionListener;
+import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
+import io.castellan.server.kafka.zk.store.RetryingZkClient;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.zkclient.ZkClient;
+import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.server.zkclient.ZkClientSettings;
+import io.castellan.zk.protocol.KeeperError;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -28,7 +36,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.admin.Admin;
@@ -53,6 +64,8 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.GroupMaxSizeReachedException;
 import org.apache.kafka.common.errors.InvalidCommitOffsetSizeException;
 import org.apache.kafka.common.errors.PolicyViolationException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -137,6 +150,19 @@ class FullHeapTest {
     assertRefused(create("refused"));
     assertRefused(admin.createPartitions(Map.of("t", NewPartitions.increaseTo(2))).all());
     assertEquals(null, zk.exists("/config/topics/refused", false));
+    try (KafkaProducer<String, String> producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", cluster.bootstrap(), "max.block.ms", 200),
+            new StringSerializer(),
+            new StringSerializer())) {
+      long refusals = BUDGET.refusals(StateKind.TOPICS);
+      await(
+          () -> {
+            assertThrows(KafkaException.class, () -> producer.partitionsFor("automatic"));
+            return BUDGET.refusals(StateKind.TOPICS) > refusals;
+          });
+    }
+    assertEquals(null, zk.exists("/brokers/topics/automatic", false));
     try (KafkaProducer<String, String> producer = producer("internal")) {
       producer.initTransactions();
     }
@@ -227,6 +253,7 @@ class FullHeapTest {
 
     assertRefused(admin.createAcls(List.of(acl("b"))).all());
     assertRefused(setRetention("t"));
+    assertRefused(setQuota());
     assertRefused(
         admin
             .alterUserScramCredentials(
@@ -237,6 +264,17 @@ class FullHeapTest {
                         "secret")))
             .all());
     assertEquals(1, admin.deleteAcls(List.of(acl("a").toFilter())).all().get().size());
+  }
+
+  @Test
+  void zooKeeperWithoutHeapRefusesChangesAtOnce() throws Exception {
+    create("doomed").get();
+    fill(StateKind.ZNODES, 1);
+
+    assertRefused(create("no-znodes"));
+    assertRefused(admin.createAcls(List.of(acl("no-znodes"))).all());
+    assertRefused(setQuota());
+    admin.deleteTopics(List.of("doomed")).all().get();
   }
 
   @Test
@@ -274,6 +312,35 @@ class FullHeapTest {
       await(() -> zk.exists("/brokers/topics/deleted", false) == null);
     }
     await(() -> zk.exists("/brokers/topics/completed/partitions/0/state", false) != null);
+  }
+
+  /** Without the retry, a controller would take the topic or broker that it reads for missing. */
+  @Test
+  void readWhoseWatchHasNoRoomWaitsForIt() throws Exception {
+    int port = Integer.parseInt(cluster.zooKeeperConnect().split(":", -1)[1]);
+    ExecutorService lane = Executors.newSingleThreadExecutor();
+    try (NettyTransport transport = NettyTransport.open("test-watch", 1);
+        ZkClient client =
+            ZkClient.start(
+                ZkClientConnectionConfig.tcp(
+                    transport,
+                    List.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), port))),
+                new ZkClientSettings("", 30_000),
+                lane,
+                new NoOpSessionListener())) {
+      fill(StateKind.WATCHES, 1);
+      long refusals = BUDGET.refusals(StateKind.WATCHES);
+      // A path this long exceeds the allowance for a connection's first watches.
+      String path = "/" + "x".repeat(20_000);
+      CompletableFuture<KeeperError> result = new CompletableFuture<>();
+      RetryingZkClient znodes = new RetryingZkClient(client, new BrokerZnodeAclPolicy(false));
+      lane.execute(() -> znodes.exists(path, true, read -> result.complete(read.error())));
+      await(() -> BUDGET.refusals(StateKind.WATCHES) > refusals);
+      freeHeap();
+      assertEquals(KeeperError.NO_NODE, result.get());
+    } finally {
+      lane.shutdown();
+    }
   }
 
   @Test
@@ -414,6 +481,16 @@ class FullHeapTest {
                 List.of(
                     new AlterConfigOp(
                         new ConfigEntry("retention.ms", "1234567"), AlterConfigOp.OpType.SET))))
+        .all();
+  }
+
+  private static Future<Void> setQuota() {
+    return admin
+        .alterClientQuotas(
+            List.of(
+                new ClientQuotaAlteration(
+                    new ClientQuotaEntity(Map.of(ClientQuotaEntity.USER, "limited")),
+                    List.of(new ClientQuotaAlteration.Op("producer_byte_rate", 1e6)))))
         .all();
   }
 

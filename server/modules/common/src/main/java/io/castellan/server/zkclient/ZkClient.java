@@ -63,6 +63,11 @@ public final class ZkClient implements AutoCloseable {
     return new ZkClient(session, executor, chroot);
   }
 
+  /** Returns the executor of the callbacks. */
+  public Executor executor() {
+    return executor;
+  }
+
   /**
    * Returns the histogram of operation latencies in microseconds, measured from submission to the
    * server's response.

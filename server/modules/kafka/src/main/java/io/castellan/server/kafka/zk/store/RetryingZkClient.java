@@ -17,6 +17,8 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -50,6 +52,7 @@ public final class RetryingZkClient {
   private final ZkClient zk;
   private final BrokerZnodeAclPolicy aclPolicy;
   private boolean closed;
+  private boolean warnedOfWatches;
 
   /**
    * Whether to use multi-read requests. Set to false once the ZooKeeper server turns out not to
@@ -107,11 +110,11 @@ public final class RetryingZkClient {
 
   public void exists(
       String path, boolean watch, Consumer<ZkOperationResult<Exists.Response>> done) {
-    retryOnConnectionLoss(callback -> zk.exists(path, watch, callback), done);
+    retryRead(path, callback -> zk.exists(path, watch, callback), done);
   }
 
   public void read(String path, boolean watch, Consumer<ZkOperationResult<GetData.Response>> done) {
-    retryOnConnectionLoss(callback -> zk.getData(path, watch, callback), done);
+    retryRead(path, callback -> zk.getData(path, watch, callback), done);
   }
 
   /**
@@ -243,7 +246,7 @@ public final class RetryingZkClient {
 
   public void children(
       String path, boolean watch, Consumer<ZkOperationResult<GetChildren.Response>> done) {
-    retryOnConnectionLoss(callback -> zk.getChildren(path, watch, callback), done);
+    retryRead(path, callback -> zk.getChildren(path, watch, callback), done);
   }
 
   public void delete(String path, Consumer<KeeperError> done) {
@@ -285,12 +288,41 @@ public final class RetryingZkClient {
     new WindowedIteration<>(steps.iterator(), MAX_IN_FLIGHT, Consumer::accept, done).start();
   }
 
+  /**
+   * Also waits until there is room for the watch. Callers take a failed read for a missing znode.
+   */
+  private <T> void retryRead(
+      String path,
+      Consumer<Consumer<ZkOperationResult<T>>> read,
+      Consumer<ZkOperationResult<T>> done) {
+    retryOnConnectionLoss(
+        read,
+        result -> {
+          if (result.error() == KeeperError.QUOTA_EXCEEDED && !closed) {
+            if (!warnedOfWatches) {
+              warnedOfWatches = true;
+              log.warn(
+                  "ZooKeeper has no room for the broker's watches, will retry; raise its heap path={}",
+                  path);
+            }
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, zk.executor())
+                .execute(() -> retryRead(path, read, done));
+          } else {
+            done.accept(result);
+          }
+        });
+  }
+
   private <T> void retryOnConnectionLoss(
       Consumer<Consumer<ZkOperationResult<T>>> operation, Consumer<ZkOperationResult<T>> done) {
     operation.accept(
         result -> {
           if (result.error() == KeeperError.CONNECTION_LOSS && !closed) {
             retryOnConnectionLoss(operation, done);
+          } else if (result.error() == KeeperError.SYSTEM_ERROR) {
+            // Castellan's ZooKeeper reports a full heap so. To the broker it is one more quota.
+            invokeCallback(
+                new ZkOperationResult<>(KeeperError.QUOTA_EXCEEDED, result.value()), done);
           } else {
             invokeCallback(result, done);
           }
