@@ -14,7 +14,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateKind;
-import io.castellan.server.kafka.controller.BrokerMembershipTestBase.NoOpSessionListener;
+import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase.NoOpSessionListener;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
 import io.castellan.server.net.NettyTransport;
