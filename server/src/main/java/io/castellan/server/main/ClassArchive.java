@@ -1,9 +1,15 @@
 package io.castellan.server.main;
 
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.ClassArchiveServerLauncher;
 import io.castellan.server.Node;
+import io.castellan.server.config.HostPort;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,6 +25,7 @@ import java.util.Map;
  * common requests and stops them again. The scripts run it once per build.
  */
 public final class ClassArchive {
+  static final int TIMEOUT_MS = 60_000;
   private static final String HOST = "127.0.0.1";
 
   private ClassArchive() {}
@@ -40,9 +47,12 @@ public final class ClassArchive {
       kafkaPort = second.getLocalPort();
     }
     Node node = start(dir, zooKeeperPort, kafkaPort);
+    var config = new BrokerClientConfig("training", TIMEOUT_MS, TIMEOUT_MS, 2 << 20);
     try (node;
         NettyTransport transport = NettyTransport.open("training", 1);
-        var client = new ClassArchiveKafkaClient(transport, HOST, kafkaPort)) {
+        var client =
+            new BlockingKafkaClient(
+                transport, Codecs.interpreted(), new HostPort(HOST, kafkaPort), config)) {
       ClassArchiveZooKeeperWorkload.run(transport, HOST, zooKeeperPort, repetitions);
       Uuid topicId = new ClassArchiveKafkaWorkload(client).run(repetitions);
       new ClassArchiveGroupWorkload(client).run(topicId);
@@ -79,6 +89,12 @@ public final class ClassArchive {
                 "zookeeper.connect=" + HOST + ":" + zooKeeperPort));
     return ClassArchiveServerLauncher.start(
         List.of("--zoo-cfg", zooCfg.toString(), "--server-properties", properties.toString()));
+  }
+
+  static void check(ApiKey api, short errorCode) {
+    if (errorCode != ErrorCode.NONE.code()) {
+      throw new IllegalStateException(api + " failed with " + ErrorCode.forCode(errorCode));
+    }
   }
 
   private static ServerSocket reservePort() throws IOException {

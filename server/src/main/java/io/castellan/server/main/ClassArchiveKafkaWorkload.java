@@ -1,11 +1,10 @@
 package io.castellan.server.main;
 
-import static io.castellan.server.main.ClassArchiveKafkaClient.TIMEOUT_MS;
-import static io.castellan.server.main.ClassArchiveKafkaClient.check;
+import static io.castellan.server.main.ClassArchive.TIMEOUT_MS;
+import static io.castellan.server.main.ClassArchive.check;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.InitProducerId;
@@ -14,6 +13,8 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.List;
@@ -36,9 +37,9 @@ final class ClassArchiveKafkaWorkload {
   private static final int SMALL_VALUE_STEP_BYTES = 30;
   private static final int LARGE_VALUE_STEP_BYTES = 10_000;
 
-  private final ClassArchiveKafkaClient client;
+  private final BlockingKafkaClient client;
 
-  ClassArchiveKafkaWorkload(ClassArchiveKafkaClient client) {
+  ClassArchiveKafkaWorkload(BlockingKafkaClient client) {
     this.client = client;
   }
 
@@ -47,21 +48,13 @@ final class ClassArchiveKafkaWorkload {
    *
    * @return the topic's ID
    */
-  Uuid run(int batches) {
-    client
-        .send(
-            ApiKey.API_VERSIONS,
-            new ApiVersions.Request(TOPIC, "1", null, -1),
-            ApiVersions.Response.class)
-        .join();
+  Uuid run(int batches) throws Exception {
     Uuid topicId = createTopic();
     InitProducerId.Response producer =
-        client
-            .send(
-                ApiKey.INIT_PRODUCER_ID,
+        client.send(
+            KafkaCall.of(
                 new InitProducerId.Request(null, TIMEOUT_MS, -1, (short) -1),
-                InitProducerId.Response.class)
-            .join();
+                InitProducerId.Response.class));
     check(ApiKey.INIT_PRODUCER_ID, producer.errorCode());
     for (int batch = 0; batch < batches; batch++) {
       int offset = batch * RECORDS_PER_BATCH;
@@ -75,31 +68,25 @@ final class ClassArchiveKafkaWorkload {
     return topicId;
   }
 
-  private long earliestOffset() {
+  private long earliestOffset() throws Exception {
     var partition = new ListOffsets.Request.Partition(0, -1, EARLIEST_TIMESTAMP, 1);
     var topic = new ListOffsets.Request.Topic(TOPIC, List.of(partition));
     var request = new ListOffsets.Request(-1, (byte) 0, List.of(topic), TIMEOUT_MS);
-    var response = client.send(ApiKey.LIST_OFFSETS, request, ListOffsets.Response.class).join();
+    var response = client.send(KafkaCall.of(request, ListOffsets.Response.class));
     var earliest = response.topics().get(0).partitions().get(0);
     check(ApiKey.LIST_OFFSETS, earliest.errorCode());
     return earliest.offset();
   }
 
-  private Uuid createTopic() {
+  private Uuid createTopic() throws Exception {
     var topic = new CreateTopics.Request.CreatableTopic(TOPIC, 1, (short) 1, List.of(), List.of());
     var create = new CreateTopics.Request(List.of(topic), TIMEOUT_MS, false);
-    CreateTopics.Response created =
-        client.send(ApiKey.CREATE_TOPICS, create, CreateTopics.Response.class).join();
+    CreateTopics.Response created = client.send(KafkaCall.of(create, CreateTopics.Response.class));
     check(ApiKey.CREATE_TOPICS, created.topics().get(0).errorCode());
     var describe =
         new Metadata.Request(
             List.of(new Metadata.Request.Topic(Uuid.ZERO, TOPIC)), false, false, false);
-    return client
-        .send(ApiKey.METADATA, describe, Metadata.Response.class)
-        .join()
-        .topics()
-        .get(0)
-        .topicId();
+    return client.send(KafkaCall.of(describe, Metadata.Response.class)).topics().get(0).topicId();
   }
 
   private CompletableFuture<Void> produce(
@@ -120,10 +107,10 @@ final class ClassArchiveKafkaWorkload {
     var partition = new Produce.Request.PartitionProduceData(0, RecordsPayload.of(batch));
     var topic = new Produce.Request.TopicProduceData("", topicId, List.of(partition));
     return client
-        .send(
-            ApiKey.PRODUCE,
-            new Produce.Request(null, ACKS_ALL, TIMEOUT_MS, List.of(topic)),
-            Produce.Response.class)
+        .sendAsync(
+            KafkaCall.of(
+                new Produce.Request(null, ACKS_ALL, TIMEOUT_MS, List.of(topic)),
+                Produce.Response.class))
         .thenApply(response -> response.responses().get(0).partitionResponses().get(0))
         .thenAccept(result -> check(ApiKey.PRODUCE, result.errorCode()));
   }
@@ -132,22 +119,22 @@ final class ClassArchiveKafkaWorkload {
     var partition =
         new Fetch.Request.Partition(0, -1, offset, -1, -1, MAX_BYTES, Uuid.ZERO, Long.MAX_VALUE);
     return client
-        .send(
-            ApiKey.FETCH,
-            new Fetch.Request(
-                null,
-                -1,
-                new Fetch.Request.ReplicaState(-1, -1),
-                /* maxWaitMs= */ 500,
-                /* minBytes= */ 1,
-                MAX_BYTES,
-                /* isolationLevel= */ (byte) 0,
-                /* sessionId= */ 0,
-                /* sessionEpoch= */ openSession ? 0 : -1,
-                List.of(new Fetch.Request.Topic("", topicId, List.of(partition))),
-                List.of(),
-                ""),
-            Fetch.Response.class)
+        .sendAsync(
+            KafkaCall.of(
+                new Fetch.Request(
+                    null,
+                    -1,
+                    new Fetch.Request.ReplicaState(-1, -1),
+                    /* maxWaitMs= */ 500,
+                    /* minBytes= */ 1,
+                    MAX_BYTES,
+                    /* isolationLevel= */ (byte) 0,
+                    /* sessionId= */ 0,
+                    /* sessionEpoch= */ openSession ? 0 : -1,
+                    List.of(new Fetch.Request.Topic("", topicId, List.of(partition))),
+                    List.of(),
+                    ""),
+                Fetch.Response.class))
         .thenApply(response -> response.responses().get(0).partitions().get(0))
         .thenAccept(result -> check(ApiKey.FETCH, result.errorCode()));
   }

@@ -10,11 +10,11 @@ import io.castellan.server.console.access.AclBinding.ResourceType;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Collectors;
@@ -105,8 +105,7 @@ final class AclAdminActions {
             .toList();
     CreateAcls.Response response =
         kafka.sendToAnyBroker(
-            UnsentKafkaApiCall.of(new CreateAcls.Request(creations), CreateAcls.Response.class)
-                .since(1));
+            KafkaCall.of(new CreateAcls.Request(creations), CreateAcls.Response.class).since(1));
     for (CreateAcls.Response.AclCreationResult result : response.results()) {
       KafkaErrorTranslator.check(result.errorCode(), result.errorMessage(), "create the ACL");
     }
@@ -131,8 +130,7 @@ final class AclAdminActions {
     DeleteAcls.Response.FilterResult result =
         kafka
             .sendToAnyBroker(
-                UnsentKafkaApiCall.of(
-                        new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class)
+                KafkaCall.of(new DeleteAcls.Request(List.of(filter)), DeleteAcls.Response.class)
                     .since(1))
             .filterResults()
             .get(0);

@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -92,7 +92,6 @@ public record AclList(
   }
 
   static DescribeAcls.Response describe(KafkaClusterClient kafka, DescribeAcls.Request filter) {
-    return kafka.sendToAnyBroker(
-        UnsentKafkaApiCall.of(filter, DescribeAcls.Response.class).since(1));
+    return kafka.sendToAnyBroker(KafkaCall.of(filter, DescribeAcls.Response.class).since(1));
   }
 }

@@ -5,12 +5,12 @@ import io.castellan.kafka.protocol.message.DescribeClientQuotas;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -91,7 +91,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   private static List<ClientQuota> describeAll(KafkaClusterClient kafka) {
     DescribeClientQuotas.Response response =
         kafka.sendToAnyBroker(
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                 new DescribeClientQuotas.Request(List.of(), false),
                 DescribeClientQuotas.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list quotas");
@@ -147,7 +147,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
             false);
     AlterClientQuotas.Response.EntryData result =
         kafka
-            .sendToAnyBroker(UnsentKafkaApiCall.of(request, AlterClientQuotas.Response.class))
+            .sendToAnyBroker(KafkaCall.of(request, AlterClientQuotas.Response.class))
             .entries()
             .get(0);
     KafkaErrorTranslator.check(

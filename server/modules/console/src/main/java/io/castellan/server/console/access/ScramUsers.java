@@ -7,11 +7,11 @@ import io.castellan.server.auth.ScramHash;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -95,7 +95,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   private static List<ScramUser> describeAll(KafkaClusterClient kafka) {
     DescribeUserScramCredentials.Response response =
         kafka.sendToAnyBroker(
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                 new DescribeUserScramCredentials.Request(null),
                 DescribeUserScramCredentials.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list SCRAM users");
@@ -159,8 +159,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
       KafkaClusterClient kafka, AlterUserScramCredentials.Request request, String attempt) {
     AlterUserScramCredentials.Response.Result result =
         kafka
-            .sendToController(
-                UnsentKafkaApiCall.of(request, AlterUserScramCredentials.Response.class))
+            .sendToController(KafkaCall.of(request, AlterUserScramCredentials.Response.class))
             .results()
             .get(0);
     KafkaErrorTranslator.check(

@@ -5,7 +5,6 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.LogDirUsage;
-import io.castellan.server.console.client.SupportedApis;
 import io.castellan.server.console.web.NoHttpRequestParameters;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
@@ -127,6 +126,6 @@ public record BrokerList(
    * support for UpdateMetadata.
    */
   private static boolean reportsRealController(KafkaClusterClient kafka) {
-    return SupportedApis.include(kafka, ApiKey.UPDATE_METADATA);
+    return kafka.supports(ApiKey.UPDATE_METADATA);
   }
 }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterConfigsResource;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -22,15 +22,15 @@ final class MultiResourceConfigRequestBuilder {
 
   private MultiResourceConfigRequestBuilder() {}
 
-  static UnsentKafkaApiCall<?, DescribeConfigs.Response> describeBroker(int id, List<String> keys) {
+  static KafkaCall<?, DescribeConfigs.Response> describeBroker(int id, List<String> keys) {
     return describe(BROKER, List.of(Integer.toString(id)), keys);
   }
 
-  static UnsentKafkaApiCall<?, DescribeConfigs.Response> describe(
+  static KafkaCall<?, DescribeConfigs.Response> describe(
       byte type, List<String> names, List<String> keys) {
     List<DescribeConfigs.Request.Resource> resources =
         names.stream().map(name -> new DescribeConfigs.Request.Resource(type, name, keys)).toList();
-    return UnsentKafkaApiCall.of(
+    return KafkaCall.of(
             new DescribeConfigs.Request(resources, false, false), DescribeConfigs.Response.class)
         .since(1);
   }
@@ -41,7 +41,7 @@ final class MultiResourceConfigRequestBuilder {
    *
    * @param values one value for each key, by resource name; an empty value deletes the key
    */
-  static UnsentKafkaApiCall<?, IncrementalAlterConfigs.Response> alter(
+  static KafkaCall<?, IncrementalAlterConfigs.Response> alter(
       byte type, List<String> keys, Map<String, List<String>> values) {
     List<AlterConfigsResource> resources = new ArrayList<>();
     values.forEach(
@@ -55,7 +55,7 @@ final class MultiResourceConfigRequestBuilder {
           }
           resources.add(new AlterConfigsResource(type, name, changes));
         });
-    return UnsentKafkaApiCall.of(
+    return KafkaCall.of(
         new IncrementalAlterConfigs.Request(resources, false),
         IncrementalAlterConfigs.Response.class);
   }

@@ -12,12 +12,12 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.NoHttpRequestParameters;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -140,7 +140,7 @@ final class ReassignmentAdminActions {
     byTopic.forEach((topic, partitions) -> topics.add(new ReassignableTopic(topic, partitions)));
     AlterPartitionReassignments.Response response =
         kafka.sendToController(
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                 new AlterPartitionReassignments.Request(ADMIN_TIMEOUT_MS, true, topics),
                 AlterPartitionReassignments.Response.class));
     String attempt = (cancel ? "cancel" : "start") + " the reassignment";
@@ -173,7 +173,7 @@ final class ReassignmentAdminActions {
     byte preferred = 0;
     ElectLeaders.Response response =
         kafka.sendToController(
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                 new ElectLeaders.Request(preferred, topics, ADMIN_TIMEOUT_MS),
                 ElectLeaders.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), null, "elect preferred leaders");

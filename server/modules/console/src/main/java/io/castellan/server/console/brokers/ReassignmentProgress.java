@@ -8,10 +8,10 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -91,7 +91,7 @@ public record ReassignmentProgress(
   static List<Move> fetchMoves(KafkaClusterClient kafka) {
     ListPartitionReassignments.Response response =
         kafka.sendToController(
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                 new ListPartitionReassignments.Request(ADMIN_TIMEOUT_MS, null),
                 ListPartitionReassignments.Response.class));
     KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list reassignments");

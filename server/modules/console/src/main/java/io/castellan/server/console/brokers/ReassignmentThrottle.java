@@ -8,9 +8,9 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -77,7 +77,7 @@ public record ReassignmentThrottle(
 
   static List<BrokerRate> fetchRates(
       KafkaClusterClient kafka, Set<Integer> brokerIds, Consumer<String> onFailure) {
-    Map<Integer, UnsentKafkaApiCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
+    Map<Integer, KafkaCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
     brokerIds.forEach(
         id -> calls.put(id, MultiResourceConfigRequestBuilder.describeBroker(id, RATE_KEYS)));
     List<BrokerRate> rates = new ArrayList<>();

@@ -1,6 +1,7 @@
 package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.List;
 
 /**
@@ -19,7 +20,7 @@ public record ClusterAuthorizedOperations(boolean describe, boolean alter) {
     int operations =
         kafka
             .sendToAnyBroker(
-                UnsentKafkaApiCall.of(
+                KafkaCall.of(
                         new Metadata.Request(List.of(), false, true, false),
                         Metadata.Response.class)
                     .versions(8, 10))

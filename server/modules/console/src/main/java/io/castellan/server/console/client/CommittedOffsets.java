@@ -3,6 +3,7 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -105,8 +106,7 @@ public final class CommittedOffsets {
           List<String> next = groupIds.subList(0, Math.min(groupIds.size(), GROUPS_PER_REQUEST));
           List<String> ids = List.copyOf(next);
           next.clear();
-          UnsentKafkaApiCall<?, List<GroupResult>> call =
-              share ? shareGroupsCall(ids) : batchedCall(ids);
+          KafkaCall<?, List<GroupResult>> call = share ? shareGroupsCall(ids) : batchedCall(ids);
           batches.add(new Batch(coordinatorId, ids, kafka.sendAsync(coordinatorId, call)));
         });
     remaining.values().removeIf(List::isEmpty);
@@ -133,17 +133,17 @@ public final class CommittedOffsets {
    * Builds an OffsetFetch request for several groups. It uses at most version 9, because later
    * versions identify topics only by id.
    */
-  private static UnsentKafkaApiCall<?, List<GroupResult>> batchedCall(List<String> groupIds) {
+  private static KafkaCall<?, List<GroupResult>> batchedCall(List<String> groupIds) {
     List<OffsetFetch.Request.Group> groups =
         groupIds.stream().map(id -> new OffsetFetch.Request.Group(id, null, -1, null)).toList();
-    return UnsentKafkaApiCall.of(
+    return KafkaCall.of(
             new OffsetFetch.Request("", List.of(), groups, false), OffsetFetch.Response.class)
         .versions(8, 9)
         .map(response -> response.groups().stream().map(CommittedOffsets::toResult).toList());
   }
 
-  private static UnsentKafkaApiCall<?, GroupResult> singleGroupCall(String groupId) {
-    return UnsentKafkaApiCall.of(
+  private static KafkaCall<?, GroupResult> singleGroupCall(String groupId) {
+    return KafkaCall.of(
             new OffsetFetch.Request(groupId, null, List.of(), false), OffsetFetch.Response.class)
         .versions(2, 7)
         .map(
@@ -158,10 +158,10 @@ public final class CommittedOffsets {
             });
   }
 
-  private static UnsentKafkaApiCall<?, List<GroupResult>> shareGroupsCall(List<String> groupIds) {
+  private static KafkaCall<?, List<GroupResult>> shareGroupsCall(List<String> groupIds) {
     List<DescribeShareGroupOffsets.Request.Group> groups =
         groupIds.stream().map(id -> new DescribeShareGroupOffsets.Request.Group(id, null)).toList();
-    return UnsentKafkaApiCall.of(
+    return KafkaCall.of(
             new DescribeShareGroupOffsets.Request(groups), DescribeShareGroupOffsets.Response.class)
         .map(response -> response.groups().stream().map(CommittedOffsets::toResult).toList());
   }

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterConfigsResource;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
@@ -79,7 +80,7 @@ public record ConfigResource(Type type, String name) {
     DescribeConfigs.Response.Result result =
         send(
                 kafka,
-                UnsentKafkaApiCall.byVersion(
+                KafkaCall.byVersion(
                         version -> new DescribeConfigs.Request(resources, false, version >= 3),
                         DescribeConfigs.Response.class)
                     .since(1))
@@ -108,7 +109,7 @@ public record ConfigResource(Type type, String name) {
         new IncrementalAlterConfigs.Request(
             List.of(new AlterConfigsResource(type.id, name, List.of(change))), false);
     IncrementalAlterConfigs.Response.AlterConfigsResourceResponse result =
-        send(kafka, UnsentKafkaApiCall.of(request, IncrementalAlterConfigs.Response.class))
+        send(kafka, KafkaCall.of(request, IncrementalAlterConfigs.Response.class))
             .responses()
             .get(0);
     KafkaErrorTranslator.check(
@@ -137,7 +138,7 @@ public record ConfigResource(Type type, String name) {
    * Sends a config request. A request for one broker's config goes to that broker, because no other
    * broker can serve it.
    */
-  private <T> T send(KafkaClusterClient kafka, UnsentKafkaApiCall<?, T> call) {
+  private <T> T send(KafkaClusterClient kafka, KafkaCall<?, T> call) {
     return type == Type.BROKER && !name.isEmpty()
         ? kafka.send(Integer.parseInt(name), call)
         : kafka.sendToAnyBroker(call);

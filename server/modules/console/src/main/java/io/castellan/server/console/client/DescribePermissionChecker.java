@@ -2,6 +2,7 @@ package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -47,7 +48,7 @@ public final class DescribePermissionChecker {
     DescribeGroups.Request request =
         new DescribeGroups.Request(List.copyOf(Set.copyOf(groups)), false);
     return kafka
-        .sendToAnyBroker(UnsentKafkaApiCall.of(request, DescribeGroups.Response.class))
+        .sendToAnyBroker(KafkaCall.of(request, DescribeGroups.Response.class))
         .groups()
         .stream()
         .filter(group -> AUTHORIZED.contains(ErrorCode.forCode(group.errorCode())))

@@ -6,6 +6,7 @@ import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.console.common.KafkaAcl;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -97,7 +98,7 @@ final class KafkaAclLoader implements AutoCloseable {
   private static @Nullable List<KafkaAcl> describe(KafkaClusterClient kafka) {
     DescribeAcls.Request all = new DescribeAcls.Request(ANY, null, ANY, null, null, ANY, ANY);
     DescribeAcls.Response response =
-        kafka.sendToAnyBroker(UnsentKafkaApiCall.of(all, DescribeAcls.Response.class).since(1));
+        kafka.sendToAnyBroker(KafkaCall.of(all, DescribeAcls.Response.class).since(1));
     if (response.errorCode() == ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code()) {
       return null;
     }

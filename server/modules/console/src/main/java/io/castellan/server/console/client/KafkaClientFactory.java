@@ -10,7 +10,7 @@ import io.castellan.server.auth.oauth.UnsecuredOAuthBearerMechanism;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.TlsSettings;
-import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.kafkaclient.OutboundBrokerChannelSecurityInitializer;
@@ -23,8 +23,10 @@ import org.jspecify.annotations.Nullable;
 
 /** Creates the console's clients of one Kafka cluster, each with its own identity. Thread-safe. */
 public final class KafkaClientFactory {
+  static final String CLIENT_ID = "castellan-console";
+
   private static final BrokerClientConfig CLIENT_CONFIG =
-      new BrokerClientConfig("castellan-console", 3_000, 15_000, 32 << 20);
+      new BrokerClientConfig(CLIENT_ID, 3_000, 15_000, 32 << 20);
 
   private final Codecs codecs = Codecs.interpreted();
   private final NettyTransport transport;
@@ -70,21 +72,11 @@ public final class KafkaClientFactory {
 
   private KafkaClusterClient create(@Nullable TlsSettings tls, @Nullable SaslClientLogin login) {
     TlsContext context = tls == null ? null : TlsContext.open(tls);
-    return create(
+    NettyTransport secured =
         transport.withSecurity(
-            new OutboundBrokerChannelSecurityInitializer(context, login, 0, codecs)));
-  }
-
-  private KafkaClusterClient create(NettyTransport secured) {
+            new OutboundBrokerChannelSecurityInitializer(context, login, 0, codecs));
     return new KafkaClusterClient(
         bootstrapServers,
-        address ->
-            new BrokerClient(
-                secured.eventLoops().next(),
-                secured,
-                codecs,
-                address.host(),
-                address.port(),
-                CLIENT_CONFIG));
+        address -> new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG));
   }
 }

@@ -4,8 +4,11 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.console.common.ResponseTooLargeException;
 import io.castellan.server.console.common.WebConsoleException;
-import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.BrokerException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -40,9 +43,8 @@ public final class KafkaClusterClient implements AutoCloseable {
   private static final int METADATA_MIN_VERSION = 4;
 
   private final Supplier<List<HostPort>> bootstrapServers;
-  private final Function<HostPort, BrokerClient> newClient;
-  private final Map<ConnectionKey, NegotiatingBrokerConnection> connections =
-      new ConcurrentHashMap<>();
+  private final Function<HostPort, BlockingKafkaClient> newClient;
+  private final Map<ConnectionKey, BlockingKafkaClient> connections = new ConcurrentHashMap<>();
   private volatile Map<Integer, HostPort> brokers = Map.of();
   private volatile @Nullable HostPort lastResponder;
   private volatile boolean closed;
@@ -54,7 +56,8 @@ public final class KafkaClusterClient implements AutoCloseable {
   private record ConnectionKey(HostPort address, boolean forFetch) {}
 
   KafkaClusterClient(
-      Supplier<List<HostPort>> bootstrapServers, Function<HostPort, BrokerClient> newClient) {
+      Supplier<List<HostPort>> bootstrapServers,
+      Function<HostPort, BlockingKafkaClient> newClient) {
     this.bootstrapServers = bootstrapServers;
     this.newClient = newClient;
   }
@@ -91,8 +94,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   private Metadata.Response fetchMetadata(@Nullable List<Metadata.Request.Topic> topics) {
     Metadata.Response metadata =
         sendToAnyBroker(
-            UnsentKafkaApiCall.of(
-                    new Metadata.Request(topics, false, false, false), Metadata.Response.class)
+            KafkaCall.of(new Metadata.Request(topics, false, false, false), Metadata.Response.class)
                 .since(METADATA_MIN_VERSION));
     Map<Integer, HostPort> live = new TreeMap<>();
     metadata.brokers().forEach(b -> live.put(b.nodeId(), new HostPort(b.host(), b.port())));
@@ -106,20 +108,27 @@ public final class KafkaClusterClient implements AutoCloseable {
   private void closeUnusedConnections() {
     Set<HostPort> used = candidates();
     for (ConnectionKey key : List.copyOf(connections.keySet())) {
-      NegotiatingBrokerConnection unused =
-          used.contains(key.address()) ? null : connections.remove(key);
+      BlockingKafkaClient unused = used.contains(key.address()) ? null : connections.remove(key);
       if (unused != null) {
         unused.close();
       }
     }
   }
 
+  /** Returns whether any one broker supports the API. It uses ApiVersions, which needs no ACL. */
+  public boolean supports(ApiKey api) {
+    return sendToAnyBroker(BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID))
+        .apiKeys()
+        .stream()
+        .anyMatch(range -> range.apiKey() == api.id());
+  }
+
   /** Sends a request that any broker can serve, trying one broker after another. */
-  public <T> T sendToAnyBroker(UnsentKafkaApiCall<?, T> call) {
+  public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
     WebConsoleException failure = null;
     for (HostPort address : candidates()) {
       try {
-        T result = await(connection(address, call).send(call));
+        T result = await(sendAsync(address, call));
         lastResponder = address;
         return result;
       } catch (WebConsoleException e) {
@@ -150,7 +159,7 @@ public final class KafkaClusterClient implements AutoCloseable {
    * Sends a request to the controller named in the Metadata response. In a KRaft cluster, that is a
    * broker, which forwards the request to the real controller.
    */
-  public <T> T sendToController(UnsentKafkaApiCall<?, T> call) {
+  public <T> T sendToController(KafkaCall<?, T> call) {
     int controllerId = metadata(List.of()).controllerId();
     if (controllerId < 0) {
       throw WebConsoleException.unavailable(
@@ -160,7 +169,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   }
 
   /** Sends a request to one broker and waits for the result. */
-  public <T> T send(int brokerId, UnsentKafkaApiCall<?, T> call) {
+  public <T> T send(int brokerId, KafkaCall<?, T> call) {
     return await(sendAsync(brokerId, call));
   }
 
@@ -171,7 +180,7 @@ public final class KafkaClusterClient implements AutoCloseable {
    * @return the results by broker id, without the brokers that did not respond
    */
   public <T> Map<Integer, T> sendToEach(
-      Map<Integer, ? extends UnsentKafkaApiCall<?, T>> calls, Consumer<String> onFailure) {
+      Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
     Map<Integer, CompletableFuture<T>> pending = new TreeMap<>();
     calls.forEach((brokerId, call) -> pending.put(brokerId, sendAsync(brokerId, call)));
     Map<Integer, T> results = new TreeMap<>();
@@ -187,7 +196,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   }
 
   /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
-  public <T> CompletableFuture<T> sendAsync(int brokerId, UnsentKafkaApiCall<?, T> call) {
+  public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
     if (!brokers.containsKey(brokerId)) {
       metadata(List.of());
     }
@@ -195,7 +204,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     return address == null
         ? CompletableFuture.failedFuture(
             WebConsoleException.unavailable("Broker " + brokerId + " is not running."))
-        : connection(address, call).send(call);
+        : sendAsync(address, call);
   }
 
   /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
@@ -210,21 +219,48 @@ public final class KafkaClusterClient implements AutoCloseable {
     }
   }
 
-  private NegotiatingBrokerConnection connection(HostPort address, UnsentKafkaApiCall<?, ?> call) {
-    NegotiatingBrokerConnection connection =
+  private <T> CompletableFuture<T> sendAsync(HostPort address, KafkaCall<?, T> call) {
+    BlockingKafkaClient connection =
         connections.computeIfAbsent(
             new ConnectionKey(address, call.api() == ApiKey.FETCH),
-            key -> new NegotiatingBrokerConnection(newClient.apply(address)));
+            key -> newClient.apply(address));
     if (closed) {
       // This client was closed concurrently, because the user's console session ended.
       connection.close();
     }
-    return connection;
+    return connection
+        .sendAsync(call)
+        .exceptionallyCompose(
+            e ->
+                CompletableFuture.failedFuture(
+                    e.getCause() instanceof BrokerException cause ? explain(cause, address) : e));
+  }
+
+  private static WebConsoleException explain(BrokerException failure, HostPort address) {
+    String broker = address.host() + ":" + address.port();
+    String api = failure.api().displayName();
+    return switch (failure.kind()) {
+      case NO_RESPONSE ->
+          WebConsoleException.unavailable("No response from the " + failure.getMessage() + ".");
+      case CONNECTION_REFUSED ->
+          WebConsoleException.unavailable(
+              "No response from the broker at " + broker + ": connection refused.");
+      case AUTHENTICATION_FAILED ->
+          WebConsoleException.unauthenticated("Kafka rejected the credentials.");
+      case INVALID_REQUEST ->
+          WebConsoleException.badRequest("Cannot send " + failure.getMessage() + ".");
+      case RESPONSE_TOO_LARGE -> new ResponseTooLargeException(broker, api);
+      case UNSUPPORTED_VERSION ->
+          new WebConsoleException(
+              501,
+              "The broker at %s does not support the %s request that this needs."
+                  .formatted(broker, api));
+    };
   }
 
   @Override
   public void close() {
     closed = true;
-    connections.values().forEach(NegotiatingBrokerConnection::close);
+    connections.values().forEach(BlockingKafkaClient::close);
   }
 }

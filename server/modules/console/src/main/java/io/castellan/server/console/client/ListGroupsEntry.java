@@ -1,6 +1,7 @@
 package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.message.ListGroups;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -26,9 +27,8 @@ public record ListGroupsEntry(
   public static List<ListGroupsEntry> list(
       KafkaClusterClient kafka, Collection<Integer> brokerIds, Consumer<String> onFailure) {
     ListGroups.Request request = new ListGroups.Request(List.of(), List.of());
-    Map<Integer, UnsentKafkaApiCall<?, ListGroups.Response>> calls = new TreeMap<>();
-    brokerIds.forEach(
-        id -> calls.put(id, UnsentKafkaApiCall.of(request, ListGroups.Response.class)));
+    Map<Integer, KafkaCall<?, ListGroups.Response>> calls = new TreeMap<>();
+    brokerIds.forEach(id -> calls.put(id, KafkaCall.of(request, ListGroups.Response.class)));
 
     // While a coordinator moves, two brokers may list the same group.
     Map<String, ListGroupsEntry> groups = new TreeMap<>();

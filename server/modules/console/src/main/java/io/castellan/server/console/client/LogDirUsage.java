@@ -2,6 +2,7 @@ package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -32,12 +33,11 @@ public record LogDirUsage(Map<Integer, List<DescribeLogDirs.Response.Result>> by
     DescribeLogDirs.Request request =
         new DescribeLogDirs.Request(
             topics == null ? null : topics.stream().map(LogDirUsage::allPartitions).toList());
-    Map<Integer, UnsentKafkaApiCall<?, List<DescribeLogDirs.Response.Result>>> calls =
-        new TreeMap<>();
+    Map<Integer, KafkaCall<?, List<DescribeLogDirs.Response.Result>>> calls = new TreeMap<>();
     for (int brokerId : brokerIds) {
       calls.put(
           brokerId,
-          UnsentKafkaApiCall.of(request, DescribeLogDirs.Response.class)
+          KafkaCall.of(request, DescribeLogDirs.Response.class)
               .map(DescribeLogDirs.Response::results));
     }
     return new LogDirUsage(kafka.sendToEach(calls, onFailure));

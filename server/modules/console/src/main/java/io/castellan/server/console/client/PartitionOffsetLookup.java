@@ -2,6 +2,7 @@ package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -147,7 +148,7 @@ public final class PartitionOffsetLookup {
         byte isolationLevel,
         BiConsumer<PartitionId, OffsetAndTimestamp> onResult,
         Consumer<String> onFailure) {
-      Map<Integer, UnsentKafkaApiCall<?, ListOffsets.Response>> calls = new TreeMap<>();
+      Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new TreeMap<>();
       byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions, isolationLevel)));
       for (ListOffsets.Response response : kafka.sendToEach(calls, onFailure).values()) {
         for (ListOffsets.Response.TopicResponse topic : response.topics()) {
@@ -163,11 +164,11 @@ public final class PartitionOffsetLookup {
     }
   }
 
-  private static UnsentKafkaApiCall<?, ListOffsets.Response> call(
+  private static KafkaCall<?, ListOffsets.Response> call(
       Map<String, List<ListOffsets.Request.Partition>> partitions, byte isolationLevel) {
     List<ListOffsets.Request.Topic> topics = new ArrayList<>();
     partitions.forEach((topic, list) -> topics.add(new ListOffsets.Request.Topic(topic, list)));
-    return UnsentKafkaApiCall.of(
+    return KafkaCall.of(
             new ListOffsets.Request(
                 -1, isolationLevel, topics, KafkaClusterClient.ADMIN_TIMEOUT_MS),
             ListOffsets.Response.class)

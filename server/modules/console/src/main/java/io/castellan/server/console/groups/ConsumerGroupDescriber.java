@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lag.Assignments;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,25 +30,24 @@ final class ConsumerGroupDescriber {
    * Returns one request that describes all the given groups. They must have the same type and the
    * same coordinator.
    */
-  static UnsentKafkaApiCall<?, List<Result>> of(GroupType type, List<String> ids) {
+  static KafkaCall<?, List<Result>> of(GroupType type, List<String> ids) {
     return switch (type) {
       case CONSUMER ->
-          UnsentKafkaApiCall.of(
+          KafkaCall.of(
                   new ConsumerGroupDescribe.Request(ids, false),
                   ConsumerGroupDescribe.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::consumerGroup));
       case SHARE ->
-          UnsentKafkaApiCall.of(
+          KafkaCall.of(
                   new ShareGroupDescribe.Request(ids, false), ShareGroupDescribe.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::shareGroup));
       case STREAMS ->
-          UnsentKafkaApiCall.of(
+          KafkaCall.of(
                   new StreamsGroupDescribe.Request(ids, false, false),
                   StreamsGroupDescribe.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::streamsGroup));
       default ->
-          UnsentKafkaApiCall.of(
-                  new DescribeGroups.Request(ids, false), DescribeGroups.Response.class)
+          KafkaCall.of(new DescribeGroups.Request(ids, false), DescribeGroups.Response.class)
               .map(response -> convert(response.groups(), ConsumerGroupDescriber::classicGroup));
     };
   }

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -75,7 +75,7 @@ record ConsumerTimeLag(long millis, boolean estimated) {
             .toList();
     return kafka
         .sendToAnyBroker(
-            UnsentKafkaApiCall.byVersion(
+            KafkaCall.byVersion(
                     version -> new Metadata.Request(topics, false, false, version >= 8),
                     Metadata.Response.class)
                 .since(4))

@@ -11,9 +11,9 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.ListGroupsEntry;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -80,8 +80,7 @@ final class KafkaConsumerGroupAdminClient implements ConsumerGroupAdminClient {
     List<ConsumerGroupDescriber.Result> results = new ArrayList<>();
     batches.forEach(
         (type, byCoordinator) -> {
-          Map<Integer, UnsentKafkaApiCall<?, List<ConsumerGroupDescriber.Result>>> calls =
-              new TreeMap<>();
+          Map<Integer, KafkaCall<?, List<ConsumerGroupDescriber.Result>>> calls = new TreeMap<>();
           byCoordinator.forEach(
               (broker, ids) -> calls.put(broker, ConsumerGroupDescriber.of(type, ids)));
           kafka.sendToEach(calls, onFailure).values().forEach(results::addAll);
@@ -205,7 +204,7 @@ final class KafkaConsumerGroupAdminClient implements ConsumerGroupAdminClient {
     OffsetCommit.Response response =
         kafka.send(
             group.coordinatorId(),
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                     new OffsetCommit.Request(group.id(), -1, "", null, -1, topics),
                     OffsetCommit.Response.class)
                 .versions(2, LAST_COMMIT_VERSION_WITH_TOPIC_NAMES));
@@ -233,7 +232,7 @@ final class KafkaConsumerGroupAdminClient implements ConsumerGroupAdminClient {
     AlterShareGroupOffsets.Response response =
         kafka.send(
             group.coordinatorId(),
-            UnsentKafkaApiCall.of(
+            KafkaCall.of(
                 new AlterShareGroupOffsets.Request(group.id(), topics),
                 AlterShareGroupOffsets.Response.class));
     rejectIfActive(group, response.errorCode(), "reset the offsets of");
@@ -257,7 +256,7 @@ final class KafkaConsumerGroupAdminClient implements ConsumerGroupAdminClient {
         kafka
             .send(
                 group.coordinatorId(),
-                UnsentKafkaApiCall.of(
+                KafkaCall.of(
                     new DeleteGroups.Request(List.of(group.id())), DeleteGroups.Response.class))
             .results()
             .get(0);

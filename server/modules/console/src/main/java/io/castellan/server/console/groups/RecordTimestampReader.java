@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -62,7 +62,7 @@ final class RecordTimestampReader {
       pending.forEach(
           (id, offset) ->
               byLeader.computeIfAbsent(leaders.get(id), key -> new HashMap<>()).put(id, offset));
-      Map<Integer, UnsentKafkaApiCall<?, List<Outcome>>> calls = new HashMap<>();
+      Map<Integer, KafkaCall<?, List<Outcome>>> calls = new HashMap<>();
       byLeader.forEach((leader, positions) -> calls.put(leader, call(positions)));
 
       Map<PartitionId, Long> remaining = new HashMap<>();
@@ -80,7 +80,7 @@ final class RecordTimestampReader {
     return timestamps;
   }
 
-  private static UnsentKafkaApiCall<?, List<Outcome>> call(Map<PartitionId, Long> offsets) {
+  private static KafkaCall<?, List<Outcome>> call(Map<PartitionId, Long> offsets) {
     Map<String, List<Fetch.Request.Partition>> byTopic = new TreeMap<>();
     offsets.forEach(
         (id, offset) ->
@@ -112,7 +112,7 @@ final class RecordTimestampReader {
             topics,
             List.of(),
             "");
-    return UnsentKafkaApiCall.of(request, Fetch.Response.class)
+    return KafkaCall.of(request, Fetch.Response.class)
         .versions(4, LAST_VERSION_WITH_TOPIC_NAMES)
         .map(response -> outcomes(response, offsets));
   }

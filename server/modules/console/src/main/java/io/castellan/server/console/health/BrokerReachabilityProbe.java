@@ -3,9 +3,9 @@ package io.castellan.server.console.health;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.health.BrokerHealth.LogDir;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -31,9 +31,8 @@ final class BrokerReachabilityProbe {
    * replicas, as down.
    */
   static List<BrokerHealth> probeAll(KafkaClusterClient kafka, Metadata.Response metadata) {
-    UnsentKafkaApiCall<?, List<LogDir>> call =
-        UnsentKafkaApiCall.of(
-                new DescribeLogDirs.Request(List.of()), DescribeLogDirs.Response.class)
+    KafkaCall<?, List<LogDir>> call =
+        KafkaCall.of(new DescribeLogDirs.Request(List.of()), DescribeLogDirs.Response.class)
             .map(
                 response ->
                     response.results().stream().map(BrokerReachabilityProbe::logDir).toList());

@@ -13,7 +13,6 @@ import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.console.client.ClusterAuthorizedOperations;
 import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.SupportedApis;
 import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.client.ZooKeeperSession;
 import io.castellan.server.console.common.WebConsoleException;
@@ -171,8 +170,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       Long leaderId = ensemble.leaderId();
       return leaderId == null ? null : leaderId.intValue();
     }
-    boolean isRandom =
-        isRemote && ensemble == null && SupportedApis.include(kafka, ApiKey.DESCRIBE_QUORUM);
+    boolean isRandom = isRemote && ensemble == null && kafka.supports(ApiKey.DESCRIBE_QUORUM);
     return isRandom || metadata.controllerId() < 0 ? null : metadata.controllerId();
   }
 

@@ -10,8 +10,8 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -178,7 +178,7 @@ final class HangingTransactionFinder {
       Map<Integer, List<PartitionId>> partitionsByLeader,
       long idleSinceMs,
       Consumer<String> onGap) {
-    Map<Integer, UnsentKafkaApiCall<?, DescribeProducers.Response>> calls = new HashMap<>();
+    Map<Integer, KafkaCall<?, DescribeProducers.Response>> calls = new HashMap<>();
     partitionsByLeader.forEach((leader, ids) -> calls.put(leader, describeProducers(ids)));
     List<HangingTransaction> idle = new ArrayList<>();
     for (DescribeProducers.Response response :
@@ -206,16 +206,14 @@ final class HangingTransactionFinder {
     return idle;
   }
 
-  private static UnsentKafkaApiCall<?, DescribeProducers.Response> describeProducers(
-      List<PartitionId> ids) {
+  private static KafkaCall<?, DescribeProducers.Response> describeProducers(List<PartitionId> ids) {
     Map<String, List<Integer>> byTopic = new TreeMap<>();
     ids.forEach(
         id -> byTopic.computeIfAbsent(id.topic(), topic -> new ArrayList<>()).add(id.partition()));
     List<DescribeProducers.Request.TopicRequest> topics = new ArrayList<>();
     byTopic.forEach(
         (topic, indexes) -> topics.add(new DescribeProducers.Request.TopicRequest(topic, indexes)));
-    return UnsentKafkaApiCall.of(
-        new DescribeProducers.Request(topics), DescribeProducers.Response.class);
+    return KafkaCall.of(new DescribeProducers.Request(topics), DescribeProducers.Response.class);
   }
 
   /**
@@ -234,7 +232,7 @@ final class HangingTransactionFinder {
     Set<Enlisted> enlisted = new HashSet<>();
     for (int broker : brokers) {
       ListTransactions.Response listed =
-          kafka.send(broker, UnsentKafkaApiCall.of(list, ListTransactions.Response.class));
+          kafka.send(broker, KafkaCall.of(list, ListTransactions.Response.class));
       KafkaErrorTranslator.check(
           listed.errorCode(), null, "list the transactions of broker " + broker);
       for (DescribeTransactions.Response.TransactionState state : describe(kafka, broker, listed)) {
@@ -264,7 +262,7 @@ final class HangingTransactionFinder {
         : kafka
             .send(
                 coordinator,
-                UnsentKafkaApiCall.of(
+                KafkaCall.of(
                     new DescribeTransactions.Request(ids), DescribeTransactions.Response.class))
             .transactionStates();
   }

@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -48,7 +48,7 @@ final class MetadataQuorumProbe {
     CompletableFuture<DescribeQuorum.Response> request =
         kafka.sendAsync(
             reachable.get(reachable.size() - 1),
-            UnsentKafkaApiCall.of(REQUEST, DescribeQuorum.Response.class));
+            KafkaCall.of(REQUEST, DescribeQuorum.Response.class));
     DescribeQuorum.Response response;
     try {
       response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));

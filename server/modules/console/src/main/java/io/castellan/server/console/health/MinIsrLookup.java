@@ -5,9 +5,9 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionHealth;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -51,9 +51,7 @@ final class MinIsrLookup {
         new DescribeConfigs.Request(resources.stream().limit(MAX_TOPICS).toList(), false, false);
     try {
       for (DescribeConfigs.Response.Result result :
-          kafka
-              .sendToAnyBroker(UnsentKafkaApiCall.of(request, DescribeConfigs.Response.class))
-              .results()) {
+          kafka.sendToAnyBroker(KafkaCall.of(request, DescribeConfigs.Response.class)).results()) {
         if (result.errorCode() != 0) {
           reason = KafkaErrorTranslator.describe(result.errorCode(), null, "describe their config");
         }

@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.ResponseTooLargeException;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -96,7 +96,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
               leader,
               kafka.sendAsync(
                   leader,
-                  UnsentKafkaApiCall.of(request, Fetch.Response.class)
+                  KafkaCall.of(request, Fetch.Response.class)
                       .versions(MIN_VERSION, MAX_VERSION)
                       .map(response -> copy(response, copyAllowance))));
         });

@@ -5,9 +5,9 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -94,7 +94,7 @@ record TopicOffsets(
                     .add(
                         new ListOffsets.Request.Partition(
                             id.partition(), -1, PartitionOffsetLookup.LATEST, 1)));
-    Map<Integer, UnsentKafkaApiCall<?, ListOffsets.Response>> calls = new HashMap<>();
+    Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new HashMap<>();
     byLeader.forEach(
         (leader, partitions) -> {
           ListOffsets.Request request =
@@ -103,7 +103,7 @@ record TopicOffsets(
                   READ_COMMITTED,
                   List.of(new ListOffsets.Request.Topic(name, partitions)),
                   KafkaClusterClient.ADMIN_TIMEOUT_MS);
-          calls.put(leader, UnsentKafkaApiCall.of(request, ListOffsets.Response.class).since(2));
+          calls.put(leader, KafkaCall.of(request, ListOffsets.Response.class).since(2));
         });
     Map<PartitionId, Long> offsets = new HashMap<>();
     kafka.sendToEach(calls, onFailure).values().stream()

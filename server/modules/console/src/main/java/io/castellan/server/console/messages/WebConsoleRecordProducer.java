@@ -9,10 +9,10 @@ import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
@@ -98,8 +98,7 @@ final class WebConsoleRecordProducer {
             .kafka()
             .send(
                 leader,
-                UnsentKafkaApiCall.of(request, Produce.Response.class)
-                    .versions(MIN_VERSION, MAX_VERSION))
+                KafkaCall.of(request, Produce.Response.class).versions(MIN_VERSION, MAX_VERSION))
             .responses()
             .get(0)
             .partitionResponses()

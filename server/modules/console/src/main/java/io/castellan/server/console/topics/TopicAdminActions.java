@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.UnsentKafkaApiCall;
 import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ final class TopicAdminActions {
     CreateTopics.Response.CreatableTopicResult result =
         session
             .kafka()
-            .sendToController(UnsentKafkaApiCall.of(request, CreateTopics.Response.class))
+            .sendToController(KafkaCall.of(request, CreateTopics.Response.class))
             .topics()
             .get(0);
     KafkaErrorTranslator.check(
@@ -70,8 +70,8 @@ final class TopicAdminActions {
   static String delete(WebConsoleSession session, TopicConsoleRoutes.TopicName input) {
     InternalTopics.reject(input.topic(), "delete");
     // DeleteTopics v6 replaced the list of topic names with a list of topic names or ids.
-    UnsentKafkaApiCall<?, DeleteTopics.Response> call =
-        UnsentKafkaApiCall.byVersion(
+    KafkaCall<?, DeleteTopics.Response> call =
+        KafkaCall.byVersion(
             version ->
                 new DeleteTopics.Request(
                     version >= 6
@@ -99,7 +99,7 @@ final class TopicAdminActions {
     CreatePartitions.Response.TopicResult result =
         session
             .kafka()
-            .sendToController(UnsentKafkaApiCall.of(request, CreatePartitions.Response.class))
+            .sendToController(KafkaCall.of(request, CreatePartitions.Response.class))
             .results()
             .get(0);
     KafkaErrorTranslator.check(

@@ -1,9 +1,7 @@
 package io.castellan.server.kafka.tool;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
@@ -15,6 +13,9 @@ import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.BrokerException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lag.Assignments;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
@@ -30,6 +31,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,7 +66,8 @@ final class ConsumerLagFetcher {
           ErrorCode.LEADER_NOT_AVAILABLE,
           ErrorCode.NOT_LEADER_OR_FOLLOWER);
 
-  private final BlockingKafkaClient client;
+  private final Function<HostPort, BlockingKafkaClient> newClient;
+  private final Map<HostPort, BlockingKafkaClient> clients = new HashMap<>();
   private final List<HostPort> servers;
   private Map<Integer, HostPort> known = new TreeMap<>();
 
@@ -73,8 +76,8 @@ final class ConsumerLagFetcher {
    *
    * @param servers the bootstrap servers
    */
-  ConsumerLagFetcher(BlockingKafkaClient client, List<HostPort> servers) {
-    this.client = client;
+  ConsumerLagFetcher(Function<HostPort, BlockingKafkaClient> newClient, List<HostPort> servers) {
+    this.newClient = newClient;
     this.servers = servers;
   }
 
@@ -109,9 +112,8 @@ final class ConsumerLagFetcher {
     IOException last = new IOException("No broker is configured");
     for (HostPort broker : candidates) {
       try {
-        return client.send(
+        return send(
             broker,
-            ApiKey.METADATA,
             METADATA_VERSION,
             new Metadata.Request(
                 topics.stream().map(name -> new Metadata.Request.Topic(Uuid.ZERO, name)).toList(),
@@ -126,12 +128,21 @@ final class ConsumerLagFetcher {
     throw last;
   }
 
+  private BlockingKafkaClient client(HostPort broker) {
+    return clients.computeIfAbsent(broker, newClient);
+  }
+
+  private <R extends Record> R send(
+      HostPort broker, int version, Record request, Class<R> responseType)
+      throws IOException, InterruptedException {
+    return client(broker).send(KafkaCall.of(request, responseType).versions(version, version));
+  }
+
   /** The state of one attempt to fetch the lags from all brokers. */
   private final class CollectionRun {
     private final Map<String, Map<TopicPartition, Position>> positions = new TreeMap<>();
     private final Map<TopicPartition, Long> startOffsets = new HashMap<>();
     private final Map<TopicPartition, Long> endOffsets = new HashMap<>();
-    private final Map<HostPort, ApiVersions.Response> versions = new HashMap<>();
     private final Set<String> errors = new TreeSet<>();
     private boolean retriable;
 
@@ -166,13 +177,10 @@ final class ConsumerLagFetcher {
 
     private void readGroups(HostPort broker, @Nullable String group)
         throws IOException, InterruptedException {
+      var request = new ListGroups.Request(List.of(), List.of());
+      var call = KafkaCall.of(request, ListGroups.Response.class);
       ListGroups.Response groups =
-          client.send(
-              broker,
-              ApiKey.LIST_GROUPS,
-              Math.max(1, version(broker, ApiKey.LIST_GROUPS, LIST_GROUPS_VERSION_WITH_TYPE)),
-              new ListGroups.Request(List.of(), List.of()),
-              ListGroups.Response.class);
+          client(broker).send(call.versions(1, LIST_GROUPS_VERSION_WITH_TYPE));
       if (groups.errorCode() != 0) {
         recordError("groups of broker at " + broker, ErrorCode.forCode(groups.errorCode()));
       }
@@ -188,28 +196,6 @@ final class ConsumerLagFetcher {
           }
         }
       }
-    }
-
-    /** Returns the highest version up to {@code wanted} that the broker supports, or -1. */
-    private int version(HostPort broker, ApiKey key, int wanted)
-        throws IOException, InterruptedException {
-      ApiVersions.Response response = versions.get(broker);
-      if (response == null) {
-        response =
-            client.send(
-                broker,
-                ApiKey.API_VERSIONS,
-                0,
-                new ApiVersions.Request("", "", null, -1),
-                ApiVersions.Response.class);
-        versions.put(broker, response);
-      }
-      for (ApiVersions.Response.ApiVersion api : response.apiKeys()) {
-        if (api.apiKey() == key.id()) {
-          return Math.min(wanted, api.maxVersion());
-        }
-      }
-      return -1;
     }
 
     private Map<TopicPartition, Position> positionsOf(String group) {
@@ -234,28 +220,14 @@ final class ConsumerLagFetcher {
       if (group.groupType().equalsIgnoreCase("consumer")) {
         var request = new ConsumerGroupDescribe.Request(ids, false);
         for (var described :
-            client
-                .send(
-                    broker,
-                    ApiKey.CONSUMER_GROUP_DESCRIBE,
-                    0,
-                    request,
-                    ConsumerGroupDescribe.Response.class)
-                .groups()) {
+            send(broker, 0, request, ConsumerGroupDescribe.Response.class).groups()) {
           checkDescribed(group, described.errorCode());
           described.members().forEach(member -> assignments.add(Assignments.ofConsumer(member)));
         }
       } else if (group.groupType().equalsIgnoreCase("streams")) {
         var request = new StreamsGroupDescribe.Request(ids, false, false);
         for (var described :
-            client
-                .send(
-                    broker,
-                    ApiKey.STREAMS_GROUP_DESCRIBE,
-                    0,
-                    request,
-                    StreamsGroupDescribe.Response.class)
-                .groups()) {
+            send(broker, 0, request, StreamsGroupDescribe.Response.class).groups()) {
           checkDescribed(group, described.errorCode());
           described
               .members()
@@ -265,13 +237,7 @@ final class ConsumerLagFetcher {
       } else if (group.protocolType().equals("consumer")) {
         var request = new DescribeGroups.Request(ids, false);
         for (var described :
-            client
-                .send(
-                    broker,
-                    ApiKey.DESCRIBE_GROUPS,
-                    DESCRIBE_GROUPS_VERSION,
-                    request,
-                    DescribeGroups.Response.class)
+            send(broker, DESCRIBE_GROUPS_VERSION, request, DescribeGroups.Response.class)
                 .groups()) {
           checkDescribed(group, described.errorCode());
           described
@@ -294,20 +260,20 @@ final class ConsumerLagFetcher {
 
     private void readShareGroupOffsets(HostPort broker, String group)
         throws IOException, InterruptedException {
-      int version =
-          version(broker, ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, SHARE_OFFSETS_VERSION_WITH_LAG);
-      if (version < 0) {
+      var request =
+          new DescribeShareGroupOffsets.Request(
+              List.of(new DescribeShareGroupOffsets.Request.Group(group, null)));
+      var call = KafkaCall.of(request, DescribeShareGroupOffsets.Response.class);
+      DescribeShareGroupOffsets.Response response;
+      try {
+        response = client(broker).send(call.versions(0, SHARE_OFFSETS_VERSION_WITH_LAG));
+      } catch (BrokerException e) {
+        if (e.kind() != BrokerException.Kind.UNSUPPORTED_VERSION) {
+          throw e;
+        }
         recordError("group " + group, ErrorCode.UNSUPPORTED_VERSION);
         return;
       }
-      DescribeShareGroupOffsets.Response response =
-          client.send(
-              broker,
-              ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS,
-              version,
-              new DescribeShareGroupOffsets.Request(
-                  List.of(new DescribeShareGroupOffsets.Request.Group(group, null))),
-              DescribeShareGroupOffsets.Response.class);
       for (DescribeShareGroupOffsets.Response.Group entry : response.groups()) {
         if (entry.errorCode() != 0) {
           recordError("group " + group, ErrorCode.forCode(entry.errorCode()));
@@ -320,9 +286,9 @@ final class ConsumerLagFetcher {
               recordError(
                   group + " in " + topicPartition, ErrorCode.forCode(partition.errorCode()));
             } else if (partition.startOffset() >= 0) {
-              long reportedLag = version < SHARE_OFFSETS_VERSION_WITH_LAG ? -1 : partition.lag();
+              // In a version without the lag, it is -1.
               positionsOf(group)
-                  .put(topicPartition, new Position(partition.startOffset(), reportedLag));
+                  .put(topicPartition, new Position(partition.startOffset(), partition.lag()));
             }
           }
         }
@@ -333,9 +299,8 @@ final class ConsumerLagFetcher {
     private boolean readOffsets(HostPort broker, String group)
         throws IOException, InterruptedException {
       OffsetFetch.Response response =
-          client.send(
+          send(
               broker,
-              ApiKey.OFFSET_FETCH,
               OFFSET_FETCH_VERSION,
               new OffsetFetch.Request(group, null, List.of(), false),
               OffsetFetch.Response.class);
@@ -429,9 +394,8 @@ final class ConsumerLagFetcher {
                                       new ListOffsets.Request.Partition(index, -1, timestamp, 1))
                               .toList())));
       ListOffsets.Response response =
-          client.send(
+          send(
               leader,
-              ApiKey.LIST_OFFSETS,
               LIST_OFFSETS_VERSION,
               new ListOffsets.Request(-1, (byte) 0, topics, 0),
               ListOffsets.Response.class);

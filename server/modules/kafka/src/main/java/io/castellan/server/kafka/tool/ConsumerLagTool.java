@@ -1,6 +1,16 @@
 package io.castellan.server.kafka.tool;
 
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
+import io.castellan.server.kafkaclient.OutboundBrokerChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
@@ -22,6 +32,8 @@ public final class ConsumerLagTool {
   private static final long RETRY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final int RETRY_MS = 200;
+  private static final BrokerClientConfig CLIENT_CONFIG =
+      new BrokerClientConfig("castellan", 10_000, 10_000, 256 << 20);
 
   private ConsumerLagTool() {}
 
@@ -40,8 +52,18 @@ public final class ConsumerLagTool {
       err.println("castellan: " + e.getMessage());
       return EXIT_USAGE;
     }
-    try (BlockingKafkaClient client = new BlockingKafkaClient(options.security())) {
-      ConsumerLagFetcher fetcher = new ConsumerLagFetcher(client, options.servers());
+    List<HostPort> servers = options.servers();
+    KafkaClientSecurityConfig security = options.security();
+    try (NettyTransport transport = NettyTransport.open("broker", 1)) {
+      Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
+      SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
+      TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
+      NettyTransport secured =
+          transport.withSecurity(
+              new OutboundBrokerChannelSecurityInitializer(tls, login, 0, codecs));
+      var fetcher =
+          new ConsumerLagFetcher(
+              broker -> new BlockingKafkaClient(secured, codecs, broker, CLIENT_CONFIG), servers);
       return options.isWatchMode()
           ? watch(fetcher, options, out)
           : printOnce(fetcher, options, out, err);

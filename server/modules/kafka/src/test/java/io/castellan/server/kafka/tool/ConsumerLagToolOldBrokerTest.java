@@ -27,6 +27,7 @@ import java.net.Socket;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -36,7 +37,14 @@ class ConsumerLagToolOldBrokerTest {
   private static final short SHARE_OFFSETS = ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS.id();
 
   private ServerSocket server;
-  private volatile List<ApiVersions.Response.ApiVersion> supportedApis = List.of();
+  private final List<ApiVersions.Response.ApiVersion> supportedApis =
+      new CopyOnWriteArrayList<>(
+          List.of(
+              upTo(ApiKey.METADATA, 5),
+              upTo(ApiKey.LIST_GROUPS, 1),
+              upTo(ApiKey.DESCRIBE_GROUPS, 1),
+              upTo(ApiKey.OFFSET_FETCH, 3),
+              upTo(ApiKey.LIST_OFFSETS, 2)));
 
   @BeforeEach
   void start() throws IOException {
@@ -53,8 +61,7 @@ class ConsumerLagToolOldBrokerTest {
 
   @Test
   void computesShareGroupLagFromStartOffsetOnOldBroker() throws Exception {
-    supportedApis =
-        List.of(new ApiVersions.Response.ApiVersion(SHARE_OFFSETS, (short) 0, (short) 0));
+    supportedApis.add(upTo(ApiKey.DESCRIBE_SHARE_GROUP_OFFSETS, 0));
     assertEquals("0 GROUP TOPIC LAG/a-share t 6/consumer t 3", runTool());
   }
 
@@ -64,6 +71,10 @@ class ConsumerLagToolOldBrokerTest {
         "1 GROUP TOPIC LAG/consumer t 3/castellan: lag unavailable for group a-share:"
             + " UNSUPPORTED_VERSION",
         runTool());
+  }
+
+  private static ApiVersions.Response.ApiVersion upTo(ApiKey api, int maxVersion) {
+    return new ApiVersions.Response.ApiVersion(api.id(), (short) 0, (short) maxVersion);
   }
 
   private String runTool() throws Exception {

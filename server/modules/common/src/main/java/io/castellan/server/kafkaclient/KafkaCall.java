@@ -1,4 +1,4 @@
-package io.castellan.server.console.client;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Api;
@@ -15,7 +15,7 @@ import java.util.function.IntFunction;
  * @param <R> the response record
  * @param <T> the result of the call
  */
-public record UnsentKafkaApiCall<R extends Record, T>(
+public record KafkaCall<R extends Record, T>(
     Class<R> responseType,
     int minVersion,
     int maxVersion,
@@ -26,26 +26,25 @@ public record UnsentKafkaApiCall<R extends Record, T>(
    * Returns a Kafka API call that sends the same request object whichever API version is
    * negotiated.
    */
-  public static <R extends Record> UnsentKafkaApiCall<R, R> of(
-      Record request, Class<R> responseType) {
+  public static <R extends Record> KafkaCall<R, R> of(Record request, Class<R> responseType) {
     return byVersion(version -> request, responseType);
   }
 
   /** Returns a call that builds its request for the negotiated API version. */
-  public static <R extends Record> UnsentKafkaApiCall<R, R> byVersion(
+  public static <R extends Record> KafkaCall<R, R> byVersion(
       IntFunction<Record> request, Class<R> responseType) {
     ApiKey api = responseType.getAnnotation(Api.class).value();
-    return new UnsentKafkaApiCall<>(
+    return new KafkaCall<>(
         responseType, api.minVersion(), api.maxVersion(), request, Function.identity());
   }
 
   /** Returns a copy of this Kafka API call that uses only the given range of API versions. */
-  public UnsentKafkaApiCall<R, T> versions(int min, int max) {
-    return new UnsentKafkaApiCall<>(responseType, min, max, request, convert);
+  public KafkaCall<R, T> versions(int min, int max) {
+    return new KafkaCall<>(responseType, min, max, request, convert);
   }
 
   /** Returns a copy of this Kafka API call that uses only API version {@code min} or later. */
-  public UnsentKafkaApiCall<R, T> since(int min) {
+  public KafkaCall<R, T> since(int min) {
     return versions(min, maxVersion);
   }
 
@@ -53,12 +52,11 @@ public record UnsentKafkaApiCall<R extends Record, T>(
    * Returns a copy of this Kafka API call that applies the given function to the result. The
    * function runs on the event loop.
    */
-  public <U> UnsentKafkaApiCall<R, U> map(Function<T, U> next) {
-    return new UnsentKafkaApiCall<>(
-        responseType, minVersion, maxVersion, request, convert.andThen(next));
+  public <U> KafkaCall<R, U> map(Function<T, U> next) {
+    return new KafkaCall<>(responseType, minVersion, maxVersion, request, convert.andThen(next));
   }
 
-  ApiKey api() {
+  public ApiKey api() {
     return responseType.getAnnotation(Api.class).value();
   }
 }
