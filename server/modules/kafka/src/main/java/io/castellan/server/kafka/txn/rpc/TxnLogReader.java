@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.txn.rpc;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
@@ -15,17 +14,13 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.function.Function;
 
 /**
  * Reads a whole partition of {@code __transaction_state} from its leader, on this broker or
@@ -38,7 +33,6 @@ public final class TxnLogReader {
   private static final int LIST_OFFSETS_VERSION = 5;
 
   private static final int FETCH_BYTES = 1 << 20;
-  private static final int TIMEOUT_SECONDS = 60;
   private static final long LATEST = -1;
   private static final long EARLIEST = -2;
 
@@ -114,17 +108,11 @@ public final class TxnLogReader {
     var topic =
         new ListOffsets.Request.Topic(
             TransactionStateTopic.NAME,
-            List.of(
-                new ListOffsets.Request.Partition(
-                    partition.partition(), partition.leaderEpoch(), timestamp, 1)));
-    ListOffsets.Response.PartitionResponse result =
-        call(
-            client,
-            ApiKey.LIST_OFFSETS,
-            LIST_OFFSETS_VERSION,
-            new ListOffsets.Request(-1, (byte) 0, List.of(topic), 0),
-            ListOffsets.Response.class,
-            response -> response.topics().get(0).partitions().get(0));
+            List.of(new ListOffsets.Request.Partition(partition.partition(), partition.leaderEpoch(), timestamp, 1)));
+    var request = new ListOffsets.Request(-1, (byte) 0, List.of(topic), 0);
+    ListOffsets.Response response =
+        call(client, LIST_OFFSETS_VERSION, KafkaCall.of(request, ListOffsets.Response.class));
+    var result = response.topics().get(0).partitions().get(0);
     check(result.errorCode());
     return result.offset();
   }
@@ -151,7 +139,9 @@ public final class TxnLogReader {
             "");
     Fetched fetched =
         call(
-            client, ApiKey.FETCH, FETCH_VERSION, request, Fetch.Response.class, TxnLogReader::copy);
+            client,
+            FETCH_VERSION,
+            KafkaCall.of(request, Fetch.Response.class).map(TxnLogReader::copy));
     check(fetched.errorCode);
     return fetched.batches;
   }
@@ -171,38 +161,11 @@ public final class TxnLogReader {
     }
   }
 
-  /**
-   * Sends a request. {@code extract} runs on the event loop, while the response's buffer is valid.
-   */
-  private static <R extends Record, T> T call(
-      BrokerClient client,
-      ApiKey api,
-      int version,
-      Record request,
-      Class<R> responseType,
-      Function<R, T> extract)
+  private static <T> T call(BrokerClient client, int version, KafkaCall<?, T> call)
       throws ReadException {
-    CompletableFuture<R> response = new CompletableFuture<>();
-    CompletableFuture<T> result = response.thenApply(extract);
-    client.send(
-        api,
-        version,
-        request,
-        responseType,
-        new BrokerResponseCallback<R>() {
-          @Override
-          public void onResponse(R received) {
-            response.complete(received);
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            response.completeExceptionally(new IOException(reason));
-          }
-        });
     try {
-      return result.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-    } catch (ExecutionException | TimeoutException e) {
+      return BlockingKafkaClient.send(client, version, call);
+    } catch (IOException e) {
       throw new ReadException(ErrorCode.NETWORK_EXCEPTION);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
