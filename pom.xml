@@ -44,6 +44,7 @@
     <mapdb.elsa.version>3.0.0-M5</mapdb.elsa.version>
     <jose4j.version>0.9.7</jose4j.version>
     <re2j.version>1.8</re2j.version>
+    <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.20</logback.version>
     <jackson.version>2.20.1</jackson.version>
@@ -170,6 +171,12 @@
         <groupId>org.mapdb</groupId>
         <artifactId>elsa</artifactId>
         <version>${mapdb.elsa.version}</version>
+      </dependency>
+      <!-- Parses the options of castellan lag and castellan console, and prints their help. A server does not load it. -->
+      <dependency>
+        <groupId>info.picocli</groupId>
+        <artifactId>picocli</artifactId>
+        <version>${picocli.version}</version>
       </dependency>
       <!-- Logging: the facade in the code, the back end behind it. -->
       <dependency>

@@ -34,9 +34,10 @@
     <dependencySet>
       <useProjectArtifact>false</useProjectArtifact>
       <outputDirectory>META-INF/castellan/server</outputDirectory>
-      <!-- The application chooses the logging back end. An embedded server uses NIO and the JDK's TLS, and has no console. -->
+      <!-- The application chooses the logging back end. An embedded server uses NIO and the JDK's TLS, and has no console or command line. -->
       <excludes>
         <exclude>ch.qos.logback:*</exclude>
+        <exclude>info.picocli:*</exclude>
         <exclude>io.netty:netty-transport-native-epoll</exclude>
         <exclude>io.netty:netty-tcnative-*</exclude>
         <exclude>org.webjars*:*</exclude>
@@ -55,6 +56,7 @@
       <outputDirectory>META-INF/licenses/${artifact.artifactId}</outputDirectory>
       <excludes>
         <exclude>ch.qos.logback:*</exclude>
+        <exclude>info.picocli:*</exclude>
         <exclude>io.netty:netty-transport-native-epoll</exclude>
         <exclude>io.netty:netty-tcnative-*</exclude>
         <exclude>org.webjars*:*</exclude>
