@@ -22,7 +22,7 @@ public final class ConsoleMain {
   public static void main(String[] arguments) {
     List<String> args = List.of(arguments);
     if (args.contains("--help") || args.contains("-h")) {
-      System.out.print(WebConsoleCommandLineOptions.USAGE);
+      System.out.print(WebConsoleCommandLineOptions.usage());
       return;
     }
     try {

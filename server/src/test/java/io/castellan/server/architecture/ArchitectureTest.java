@@ -146,6 +146,7 @@ class ArchitectureTest {
                 .that(
                     in(
                         "server.auth",
+                        "server.cli",
                         "server.config",
                         "server.derived",
                         "server.heap",

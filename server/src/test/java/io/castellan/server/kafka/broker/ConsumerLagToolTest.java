@@ -63,6 +63,13 @@ class ConsumerLagToolTest {
   }
 
   @Test
+  void printsHelp() throws Exception {
+    List<String> help = runTool(0, "--help");
+    assertTrue(help.get(0).startsWith("usage: castellan lag [--bootstrap-server "), help::toString);
+    assertEquals(help, runTool(0, "-h", "--group"));
+  }
+
+  @Test
   void watchModeSurvivesBrokerRestart() throws Exception {
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     PrintStream out = new PrintStream(output, true, StandardCharsets.UTF_8);

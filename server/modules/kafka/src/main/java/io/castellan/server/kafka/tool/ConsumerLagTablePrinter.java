@@ -23,7 +23,7 @@ final class ConsumerLagTablePrinter {
   private long previousNanos;
 
   ConsumerLagTablePrinter(ConsumerLagToolOptions options, PrintStream out) {
-    this.partitions = options.partitions();
+    this.partitions = options.partitions;
     this.watchMode = options.isWatchMode();
     this.out = out;
   }

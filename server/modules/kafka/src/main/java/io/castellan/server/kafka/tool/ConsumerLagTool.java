@@ -2,6 +2,7 @@ package io.castellan.server.kafka.tool;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
@@ -45,15 +46,20 @@ public final class ConsumerLagTool {
    */
   public static int run(List<String> args, PrintStream out, PrintStream err)
       throws InterruptedException {
-    ConsumerLagToolOptions options;
+    var options = new ConsumerLagToolOptions();
+    List<HostPort> servers;
+    KafkaClientSecurityConfig security;
     try {
-      options = ConsumerLagToolOptions.parse(args, warning -> err.println("castellan: " + warning));
+      if (CommandLineParser.parse(options, args).isUsageHelpRequested()) {
+        out.print(CommandLineParser.usage(options));
+        return 0;
+      }
+      security = options.security(warning -> err.println("castellan: " + warning));
+      servers = CommandLineParser.brokers(options.servers);
     } catch (ConfigException e) {
       err.println("castellan: " + e.getMessage());
       return EXIT_USAGE;
     }
-    List<HostPort> servers = options.servers();
-    KafkaClientSecurityConfig security = options.security();
     try (NettyTransport transport = NettyTransport.open("broker", 1)) {
       Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
       SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
@@ -77,10 +83,10 @@ public final class ConsumerLagTool {
       ConsumerLagFetcher fetcher, ConsumerLagToolOptions options, PrintStream out, PrintStream err)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + RETRY_TIMEOUT_NANOS;
-    ConsumerLagFetcher.LagResult result = fetcher.collect(options.group());
+    ConsumerLagFetcher.LagResult result = fetcher.collect(options.group);
     while (result.retriable() && System.nanoTime() < deadline) {
       TimeUnit.MILLISECONDS.sleep(RETRY_MS);
-      result = fetcher.collect(options.group());
+      result = fetcher.collect(options.group);
     }
     new ConsumerLagTablePrinter(options, out).print(result.lags(), System.nanoTime());
     out.flush();
@@ -98,7 +104,7 @@ public final class ConsumerLagTool {
     ConsumerLagTablePrinter table = new ConsumerLagTablePrinter(options, out);
     while (!Thread.currentThread().isInterrupted()) {
       try {
-        ConsumerLagFetcher.LagResult result = fetcher.collect(options.group());
+        ConsumerLagFetcher.LagResult result = fetcher.collect(options.group);
         out.print(CLEAR_SCREEN);
         table.print(result.lags(), System.nanoTime());
         result.errors().forEach(error -> out.println("lag unavailable for " + error));
@@ -106,7 +112,7 @@ public final class ConsumerLagTool {
         out.println("Cannot reach any broker: " + failure.getMessage());
       }
       out.flush();
-      TimeUnit.SECONDS.sleep(options.watchIntervalSeconds());
+      TimeUnit.SECONDS.sleep(options.watchIntervalSeconds);
     }
     return 0;
   }
