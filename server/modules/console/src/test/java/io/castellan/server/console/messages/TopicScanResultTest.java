@@ -190,7 +190,9 @@ class TopicScanResultTest {
     for (int length = 0; length < 200; length++) {
       byte[] key = new byte[length];
       random.nextBytes(key);
-      assertEquals(Utils.toPositive(Utils.murmur2(key)) % 997, KeyPartitioner.partition(key, 997));
+      assertEquals(
+          Utils.toPositive(Utils.murmur2(key)) % 997,
+          WebConsoleRecordProducer.partitionOf(key, 997));
     }
   }
 
