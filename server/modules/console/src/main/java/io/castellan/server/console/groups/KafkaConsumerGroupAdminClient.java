@@ -192,15 +192,11 @@ final class KafkaConsumerGroupAdminClient implements ConsumerGroupAdminClient {
   }
 
   private Map<PartitionId, Short> commit(ListedGroup group, Map<PartitionId, Long> offsets) {
-    Map<String, List<OffsetCommit.Request.Partition>> byTopic = new TreeMap<>();
-    offsets.forEach(
-        (id, offset) ->
-            byTopic
-                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
-                .add(new OffsetCommit.Request.Partition(id.partition(), offset, -1, -1, "")));
-    List<OffsetCommit.Request.Topic> topics = new ArrayList<>();
-    byTopic.forEach(
-        (name, list) -> topics.add(new OffsetCommit.Request.Topic(name, Uuid.ZERO, list)));
+    var topics =
+        PartitionId.byTopic(
+            offsets,
+            (index, offset) -> new OffsetCommit.Request.Partition(index, offset, -1, -1, ""),
+            (name, partitions) -> new OffsetCommit.Request.Topic(name, Uuid.ZERO, partitions));
     OffsetCommit.Response response =
         kafka.send(
             group.coordinatorId(),
@@ -220,15 +216,11 @@ final class KafkaConsumerGroupAdminClient implements ConsumerGroupAdminClient {
 
   private Map<PartitionId, Short> alterStartOffsets(
       ListedGroup group, Map<PartitionId, Long> offsets) {
-    Map<String, List<AlterShareGroupOffsets.Request.Partition>> byTopic = new TreeMap<>();
-    offsets.forEach(
-        (id, offset) ->
-            byTopic
-                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
-                .add(new AlterShareGroupOffsets.Request.Partition(id.partition(), offset)));
-    List<AlterShareGroupOffsets.Request.Topic> topics = new ArrayList<>();
-    byTopic.forEach(
-        (name, list) -> topics.add(new AlterShareGroupOffsets.Request.Topic(name, list)));
+    var topics =
+        PartitionId.byTopic(
+            offsets,
+            AlterShareGroupOffsets.Request.Partition::new,
+            AlterShareGroupOffsets.Request.Topic::new);
     AlterShareGroupOffsets.Response response =
         kafka.send(
             group.coordinatorId(),

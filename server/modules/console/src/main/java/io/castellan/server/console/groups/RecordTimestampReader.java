@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -14,7 +15,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /**
  * Fetches the first record at or after an offset, to get its timestamp. This requires Read
@@ -34,9 +34,6 @@ final class RecordTimestampReader {
   private static final int RESPONSE_BYTES = 1 << 20;
   private static final int MAX_ROUNDS = 12;
   private static final int MAX_DECOMPRESSED_BYTES = 16 << 20;
-
-  /** Later Fetch versions identify topics by id, and older clusters have no topic ids. */
-  private static final int LAST_VERSION_WITH_TOPIC_NAMES = 12;
 
   private RecordTimestampReader() {}
 
@@ -81,39 +78,12 @@ final class RecordTimestampReader {
   }
 
   private static KafkaCall<?, List<Outcome>> call(Map<PartitionId, Long> offsets) {
-    Map<String, List<Fetch.Request.Partition>> byTopic = new TreeMap<>();
-    offsets.forEach(
-        (id, offset) ->
-            byTopic
-                .computeIfAbsent(id.topic(), topic -> new ArrayList<>())
-                .add(
-                    new Fetch.Request.Partition(
-                        id.partition(),
-                        -1,
-                        offset,
-                        -1,
-                        -1,
-                        PARTITION_BYTES,
-                        Uuid.ZERO,
-                        Long.MAX_VALUE)));
-    List<Fetch.Request.Topic> topics = new ArrayList<>();
-    byTopic.forEach((name, list) -> topics.add(new Fetch.Request.Topic(name, Uuid.ZERO, list)));
-    Fetch.Request request =
-        new Fetch.Request(
-            null,
-            -1,
-            new Fetch.Request.ReplicaState(-1, -1),
-            0,
-            0,
-            RESPONSE_BYTES,
-            (byte) 0,
-            0,
-            -1,
-            topics,
-            List.of(),
-            "");
-    return KafkaCall.of(request, Fetch.Response.class)
-        .versions(4, LAST_VERSION_WITH_TOPIC_NAMES)
+    var topics =
+        PartitionId.byTopic(
+            offsets,
+            (index, offset) -> FetchCall.partition(index, offset, PARTITION_BYTES),
+            (name, partitions) -> new Fetch.Request.Topic(name, Uuid.ZERO, partitions));
+    return FetchCall.of(topics, RESPONSE_BYTES, /* readCommitted= */ false)
         .map(response -> outcomes(response, offsets));
   }
 

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
@@ -29,11 +30,6 @@ import org.jspecify.annotations.Nullable;
  * serves one console request.
  */
 final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
-  /** The first Fetch version that has an isolation level. */
-  private static final int MIN_VERSION = 4;
-
-  /** The last Fetch version that identifies topics by name. */
-  private static final int MAX_VERSION = 12;
 
   private static final String TOO_LARGE =
       "The batch is larger than the "
@@ -90,15 +86,9 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     Map<Integer, CompletableFuture<Map<Integer, Copy>>> pending = new HashMap<>();
     byLeader.forEach(
         (leader, ofLeader) -> {
-          Fetch.Request request =
-              request(ofLeader, RecordScanLimiter.FETCH_BYTES / byLeader.size(), stable);
+          var call = call(ofLeader, RecordScanLimiter.FETCH_BYTES / byLeader.size(), stable);
           pending.put(
-              leader,
-              kafka.sendAsync(
-                  leader,
-                  KafkaCall.of(request, Fetch.Response.class)
-                      .versions(MIN_VERSION, MAX_VERSION)
-                      .map(response -> copy(response, copyAllowance))));
+              leader, kafka.sendAsync(leader, call.map(response -> copy(response, copyAllowance))));
         });
     Map<Integer, Result> results = new HashMap<>();
     pending.forEach(
@@ -107,33 +97,13 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     return results;
   }
 
-  private Fetch.Request request(List<Read> reads, int maxBytes, boolean readCommitted) {
-    List<Fetch.Request.Partition> partitions = new ArrayList<>();
-    for (Read read : reads) {
-      partitions.add(
-          new Fetch.Request.Partition(
-              read.partition(),
-              -1,
-              read.offset(),
-              -1,
-              -1,
-              read.maxBytes(),
-              Uuid.ZERO,
-              Long.MAX_VALUE));
-    }
-    return new Fetch.Request(
-        null,
-        -1,
-        new Fetch.Request.ReplicaState(-1, -1),
-        /* maxWaitMs= */ 0,
-        /* minBytes= */ 0,
-        maxBytes,
-        (byte) (readCommitted ? 1 : 0),
-        /* sessionId= */ 0,
-        /* sessionEpoch= */ -1,
-        List.of(new Fetch.Request.Topic(topic, Uuid.ZERO, partitions)),
-        List.of(),
-        "");
+  private KafkaCall<?, Fetch.Response> call(List<Read> reads, int maxBytes, boolean readCommitted) {
+    var partitions =
+        reads.stream()
+            .map(read -> FetchCall.partition(read.partition(), read.offset(), read.maxBytes()))
+            .toList();
+    return FetchCall.of(
+        List.of(new Fetch.Request.Topic(topic, Uuid.ZERO, partitions)), maxBytes, readCommitted);
   }
 
   /** Copies the records out of a Fetch response's network buffer. Runs on the event loop. */
