@@ -1,8 +1,8 @@
 <%-- The confirmation as a whole page, for a browser without JavaScript. --%>
 @import java.util.List
 @import java.util.Map
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String description
 @param String consequences
 @param Map<String, List<String>> fields

@@ -1,7 +1,7 @@
-@import io.castellan.server.console.common.WebConsoleException
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
-@param WebConsoleException failure
+@import io.castellan.server.console.common.ConsoleException
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
+@param ConsoleException failure
 !{String title = switch (failure.status()) {
   case 401 -> "Not logged in";
   case 403 -> "Not allowed";

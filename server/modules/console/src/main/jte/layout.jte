@@ -1,6 +1,6 @@
 @import gg.jte.Content
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String title
 @param Content content
 <!DOCTYPE html>

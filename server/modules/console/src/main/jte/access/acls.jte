@@ -1,7 +1,7 @@
 @import io.castellan.server.console.access.AclBinding
 @import io.castellan.server.console.access.AclList
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param AclList.AclSearch input
 @param AclList model
 @template.access.accessPage(page = page, title = "ACLs", content = @`

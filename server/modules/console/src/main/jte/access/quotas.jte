@@ -1,7 +1,7 @@
 @import io.castellan.server.console.access.ClientQuotas
-@import io.castellan.server.console.web.WebConsoleJsonMapper
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.ApiJson
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ClientQuotas.QuotaSearch input
 @param ClientQuotas model
 @template.access.accessPage(page = page, title = "Quotas", content = @`
@@ -30,7 +30,7 @@
               <td class="numeric" title="${quota.plainValue()}">${quota.valueWithUnit()}</td>
               <td class="row-actions">
                 @template.components.actionForm(page = page, action = "/access/quotas", method = "DELETE", cssClass = "form inline", content = @`
-                  <input type="hidden" name="entity" value="${WebConsoleJsonMapper.write(entity)}">
+                  <input type="hidden" name="entity" value="${ApiJson.write(entity)}">
                   <input type="hidden" name="key" value="${quota.key()}">
                   <button class="small danger" aria-label="Remove ${quota.key()} of ${entity.describe()}">Remove</button>
                 `)

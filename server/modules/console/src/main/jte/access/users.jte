@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.access.ScramUsers
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ScramUsers.UserSearch input
 @param ScramUsers model
 @template.access.accessPage(page = page, title = "SCRAM users", content = @`

@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.ConnectionsByClientSoftware
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ConnectionsByClientSoftware.ClientSelection input
 @param ConnectionsByClientSoftware model
 @template.brokers.brokerPage(page = page, id = input.id(), content = @`

@@ -1,7 +1,7 @@
 <%-- The heading and the tabs of the pages that concern all brokers. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String title
 @param Content content
 @template.layout(page = page, title = title, content = @`

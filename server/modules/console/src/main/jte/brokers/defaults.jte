@@ -1,7 +1,7 @@
-@import io.castellan.server.console.brokers.WebConsoleBrokerConfigEditor
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
-@param WebConsoleBrokerConfigEditor model
+@import io.castellan.server.console.brokers.BrokerConfigEditor
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
+@param BrokerConfigEditor model
 @template.brokers.clusterPage(page = page, title = "Cluster-wide config", content = @`
   @if(model.configs().isEmpty())
     <section class="card empty">
@@ -9,7 +9,7 @@
       <p>A key set here applies to all brokers without a restart, and overrides their config files.</p>
     </section>
   @else
-    @template.components.configTable(page = page, resource = WebConsoleBrokerConfigEditor.DEFAULTS, configs = model.configs())
+    @template.components.configTable(page = page, resource = BrokerConfigEditor.DEFAULTS, configs = model.configs())
   @endif
   @if(!page.isReadOnly())
     <section class="card padded">

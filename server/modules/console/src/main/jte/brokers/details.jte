@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.BrokerDetails
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param BrokerDetails model
 !{var broker = model.broker();}
 @template.brokers.brokerPage(page = page, id = broker.id(), content = @`

@@ -1,7 +1,7 @@
 <%-- Offers a preferred leader election if it would change a leader. --%>
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param int partitions
 @if(partitions > 0)
   <section class="card padded">

@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.BrokerList
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param BrokerList model
 @template.brokers.clusterPage(page = page, title = "Brokers", content = @`
   @template.components.live(page = page, content = @`
@@ -29,7 +29,7 @@
           <tbody>
           @for(var broker : model.brokers())
             <tr>
-              <th scope="row"><a href="${page.link(WebConsoleUrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
+              <th scope="row"><a href="${page.link(UrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
               <td>@template.brokers.state(broker)</td>
               <td class="mono">${broker.address() == null ? "–" : broker.address()}</td>
               <td>${broker.rack() == null ? "–" : broker.rack()}</td>

@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.ReassignmentPlan
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ReassignmentPlan.PlanGoal input
 @param ReassignmentPlan model
 !{String title = input.drain().isEmpty() ? "Plan to balance the cluster" : "Plan to drain broker " + list(input.drain());}
@@ -42,7 +42,7 @@
         <tbody>
         @for(var broker : model.brokers())
           <tr>
-            <th scope="row"><a href="${page.link(WebConsoleUrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
+            <th scope="row"><a href="${page.link(UrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
             <td>${broker.rack() == null ? "–" : broker.rack()}</td>
             <td class="numeric">${number(broker.replicasBefore())} → <strong>${number(broker.replicasAfter())}</strong></td>
             <td class="numeric">${number(broker.preferredLeadersBefore())} → <strong>${number(broker.preferredLeadersAfter())}</strong></td>
@@ -60,7 +60,7 @@
           <tbody>
           @for(var move : model.moves().items())
             <tr>
-              <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
+              <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
               <td class="numeric">${move.partition()}</td>
               <td>${list(move.from())}</td>
               <td>${list(move.to())}</td>

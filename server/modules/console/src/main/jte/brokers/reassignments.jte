@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.ReassignmentProgress
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ReassignmentProgress model
 !{var throttle = model.throttle();}
 !{boolean moving = model.partitions().total() > 0;}
@@ -23,7 +23,7 @@
             <tbody>
             @for(var move : model.partitions().items())
               <tr>
-                <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
+                <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.path("topics", move.topic()))}">${move.topic()}</a></th>
                 <td class="numeric">${move.partition()}</td>
                 <td>${list(move.from())}</td>
                 <td>${list(move.to())}</td>

@@ -1,7 +1,7 @@
 <%-- A form that runs an action route. A failure appears inside it, so the user's input is kept. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String action
 @param String method = "POST"
 @param String cssClass = "form"

@@ -1,8 +1,8 @@
 <%-- The range buttons and scripts for the charts in its content. Use one per page, outside components.live. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.web.TemplateContext
 @import java.util.List
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param String title = "History"
 @param Content content
 <link rel="stylesheet" href="${page.asset("uPlot.min.css")}">

@@ -2,9 +2,9 @@
 @import java.util.Comparator
 @import java.util.List
 @import io.castellan.server.console.client.ConfigResource
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ConfigResource resource
 @param List<ConfigResource.ConfigEntry> configs
 <section class="card">
@@ -16,7 +16,7 @@
       <thead><tr><th scope="col">Key</th><th scope="col">Value</th><th scope="col">Source</th><th scope="col"><span class="visually-hidden">Actions</span></th></tr></thead>
       <tbody>
       @for(var config : configs.stream().sorted(Comparator.comparing(ConfigResource.ConfigEntry::source)).toList())
-        !{String url = page.path() + WebConsoleUrlBuilder.path(config.name());}
+        !{String url = page.path() + UrlBuilder.path(config.name());}
         <tr data-filter-text="${config.name()}">
           <th scope="row" class="mono" title="${config.documentation()}">${config.name()}</th>
           <td class="mono wrap">

@@ -1,3 +1,3 @@
-@import io.castellan.server.console.common.WebConsoleException
-@param WebConsoleException failure
+@import io.castellan.server.console.common.ConsoleException
+@param ConsoleException failure
 <div class="alert error" role="alert">${failure.getMessage()}</div>

@@ -1,7 +1,7 @@
 <%-- Content that is reloaded from the same page every few seconds. The id must be unique. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String id = "live"
 @param int seconds = 5
 @param Content content

@@ -1,6 +1,6 @@
 <%-- A column header that sorts the list by setting the "sort" parameter. --%>
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String label
 @param Enum<?> key
 @param boolean active

@@ -1,6 +1,6 @@
 <%-- One link of a <nav class="tabs">. --%>
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String href
 @param String label
 @param boolean withSubpages = false

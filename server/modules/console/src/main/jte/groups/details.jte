@@ -1,9 +1,9 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.groups.GroupDetails
 @import io.castellan.server.console.groups.GroupType
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param GroupDetails.Selection input
 @param GroupDetails model
 !{var address = input.address();}
@@ -16,12 +16,12 @@
       <h1>${address.displayName()}</h1>
       <p class="muted wrap">
         ${model.type() == GroupType.OTHER ? "Group of protocol type " + model.protocolType() : model.type().label() + " group"}
-        @if(model.coordinator() != null) · coordinated by <a href="${page.link(WebConsoleUrlBuilder.path("brokers", model.coordinator()))}">broker ${model.coordinator()}</a>@endif
+        @if(model.coordinator() != null) · coordinated by <a href="${page.link(UrlBuilder.path("brokers", model.coordinator()))}">broker ${model.coordinator()}</a>@endif
       </p>
     </div>
     @if(!page.isReadOnly())
       <div class="actions">
-        @if(consumes)<a class="button" href="${page.link(WebConsoleUrlBuilder.withParameter(address.url("reset"), "topic", input.topic()))}">Reset offsets</a>@endif
+        @if(consumes)<a class="button" href="${page.link(UrlBuilder.withParameter(address.url("reset"), "topic", input.topic()))}">Reset offsets</a>@endif
         @template.components.actionForm(page = page, action = address.url(), method = "DELETE", cssClass = "form inline", content = @`
           <button class="danger">Delete group</button>
         `)

@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.groups.GroupListPage
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param GroupListPage.Search input
 @param GroupListPage model
 @template.layout(page = page, title = "Groups", content = @`

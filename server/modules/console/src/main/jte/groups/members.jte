@@ -2,8 +2,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.common.ListPage
 @import io.castellan.server.console.groups.GroupMember
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ListPage<GroupMember> members
 <section class="card">
   <div class="toolbar"><h2>Members</h2></div>

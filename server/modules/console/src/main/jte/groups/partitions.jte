@@ -1,11 +1,11 @@
 <%-- A group's offset and lag in each partition. --%>
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.groups.GroupDetails
 @import io.castellan.server.console.groups.GroupDetails.SortKey
 @import io.castellan.server.console.groups.GroupType
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param GroupDetails.Selection input
 @param GroupDetails model
 <section class="card">
@@ -34,7 +34,7 @@
         <tbody>
         @for(var partition : model.partitions().items())
           <tr>
-            <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", partition.topic()))}">${partition.topic()}</a></th>
+            <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.path("topics", partition.topic()))}">${partition.topic()}</a></th>
             <td class="numeric">${partition.partition()}</td>
             <td class="numeric">
               @if(partition.outOfRange())<span class="badge warning" title="The log does not contain this offset, so a consumer starts where auto.offset.reset says.">Out of range</span>@endif

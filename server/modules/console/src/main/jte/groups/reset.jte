@@ -3,9 +3,9 @@
 @import io.castellan.server.console.groups.OffsetResetPreview
 @import io.castellan.server.console.groups.OffsetResetRequest
 @import io.castellan.server.console.groups.OffsetResetRequest.Target
-@import io.castellan.server.console.web.WebConsoleJsonMapper
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.ApiJson
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param OffsetResetRequest input
 @param OffsetResetPreview model
 !{var address = input.address();}
@@ -56,7 +56,7 @@
           <h2>Preview of ${count(model.changes().size(), "partition")}</h2>
           @if(model.members() == 0)
             @template.components.actionForm(page = page, action = address.url("offsets"), cssClass = "form inline", content = @`
-              <input type="hidden" name="offsets" value="${WebConsoleJsonMapper.write(model.offsets())}">
+              <input type="hidden" name="offsets" value="${ApiJson.write(model.offsets())}">
               <button class="primary">Apply these offsets</button>
             `)
           @endif

@@ -1,12 +1,12 @@
 <%-- The search form and the table of a list of groups. --%>
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import java.util.Locale
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.groups.GroupListPage
 @import io.castellan.server.console.groups.GroupListPage.SortKey
 @import io.castellan.server.console.groups.GroupType
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param GroupListPage.Search input
 @param GroupListPage model
 @template.components.warnings(model.warnings())
@@ -51,7 +51,7 @@
         <tbody>
         @for(var group : model.groups().items())
           <tr>
-            <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.withParameter(group.address().url(), "topic", input.topic()))}">${group.address().displayName()}</a></th>
+            <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.withParameter(group.address().url(), "topic", input.topic()))}">${group.address().displayName()}</a></th>
             <td>${group.type().label()}@if(group.type() == GroupType.OTHER) <span class="muted">${group.protocolType()}</span>@endif</td>
             <td>@template.groups.state(group.state())</td>
             <td class="numeric">${number(group.members())}</td>

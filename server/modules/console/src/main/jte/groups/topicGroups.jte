@@ -1,6 +1,6 @@
 @import io.castellan.server.console.groups.GroupListPage
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param GroupListPage.Search input
 @param GroupListPage model
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`

@@ -1,7 +1,7 @@
-@import io.castellan.server.console.history.MetricHistoryConsoleRoutes
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
-@param MetricHistoryConsoleRoutes.TopicPage model
+@import io.castellan.server.console.history.HistoryRoutes
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
+@param HistoryRoutes.TopicPage model
 @template.topics.topicPage(page = page, topic = model.topic(), content = @`
   @template.components.chartPanel(page = page, content = @`
     @template.components.chart(page = page, title = "Records in", metric = "records_in", topic = model.topic())

@@ -1,17 +1,17 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import java.util.List
 @import java.util.Objects
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.DisplayedRecord
 @import io.castellan.server.console.messages.SingleKafkaRecordReader
 @import io.castellan.server.console.messages.TransactionStatus
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param SingleKafkaRecordReader.Selection input
 @param DisplayedRecord model
-!{String list = WebConsoleUrlBuilder.path("topics", input.topic(), "messages");}
-!{String path = list + WebConsoleUrlBuilder.path(model.partition(), model.offset());}
+!{String list = UrlBuilder.path("topics", input.topic(), "messages");}
+!{String path = list + UrlBuilder.path(model.partition(), model.offset());}
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
   <section class="card padded">
@@ -23,7 +23,7 @@
           <a aria-current="${current ? "true" : null}" href="${page.link(page.urlWith("view", view.parameter()))}">${view.label()}</a>
         @endfor
       </nav>
-      <a href="${page.link(WebConsoleUrlBuilder.withParameter(WebConsoleUrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset()))}">Browse from here</a>
+      <a href="${page.link(UrlBuilder.withParameter(UrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset()))}">Browse from here</a>
     </div>
     @if(model.problem() != null)
       <div class="alert warning">${model.problem()}</div>

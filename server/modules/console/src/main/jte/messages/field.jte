@@ -2,8 +2,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.messages.RecordFieldDisplayText
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String label
 @param RecordFieldDisplayText data
 @param String downloadUrl

@@ -1,18 +1,18 @@
 <%-- messages.js continues a search or a live tail by requesting this page again and taking its rows. --%>
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.messages.MessageBrowserPage
 @import io.castellan.server.console.messages.MessageBrowserQuery
 @import io.castellan.server.console.messages.MessageBrowserQuery.Start
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param MessageBrowserQuery input
 @param MessageBrowserPage model
-!{String path = WebConsoleUrlBuilder.path("topics", input.topic(), "messages");}
+!{String path = UrlBuilder.path("topics", input.topic(), "messages");}
 !{boolean live = input.start() == Start.LIVE;}
 !{boolean newestFirst = live || input.start() == Start.NEWEST;}
 !{Start browseStart = live ? Start.NEWEST : input.start();}
-!{String firstUrl = WebConsoleUrlBuilder.withParameter(input.url(path, input.start()), "limit", input.limit());}
+!{String firstUrl = UrlBuilder.withParameter(input.url(path, input.start()), "limit", input.limit());}
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
   <script src="${page.asset("messages.js")}" defer></script>
@@ -61,7 +61,7 @@
         @for(var message : model.messages())
           <tr>
             <th scope="row">
-              <a href="${page.link(path + WebConsoleUrlBuilder.path(message.partition(), message.offset()))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
+              <a href="${page.link(path + UrlBuilder.path(message.partition(), message.offset()))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
               @template.messages.transaction(message.transaction())
             </th>
             <td>${message.partition()}</td>
@@ -110,7 +110,7 @@
           <output id="message-count">${count(model.messages().size(), "record")}</output>@if(model.approximateOrder()). Not all partitions fit into one request, so the order across partitions is approximate.@endif
         </span>
         @if(input.cursor() != null)<a class="button" href="${page.link(firstUrl)}">First page</a>@endif
-        <a id="next-page" class="button" rel="next" href="${page.link(WebConsoleUrlBuilder.withParameter(firstUrl, "cursor", model.cursor()))}" hidden="${model.progress().remaining() == 0}">${newestFirst ? "Older" : "Newer"}</a>
+        <a id="next-page" class="button" rel="next" href="${page.link(UrlBuilder.withParameter(firstUrl, "cursor", model.cursor()))}" hidden="${model.progress().remaining() == 0}">${newestFirst ? "Older" : "Newer"}</a>
       </nav>
     @endif
   </section>

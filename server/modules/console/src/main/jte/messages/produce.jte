@@ -1,9 +1,9 @@
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.messages.RecordBrowserConsoleRoutes
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
-@param RecordBrowserConsoleRoutes.ProduceForm model
-!{String path = WebConsoleUrlBuilder.path("topics", model.topic(), "messages");}
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.messages.MessageRoutes
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
+@param MessageRoutes.ProduceForm model
+!{String path = UrlBuilder.path("topics", model.topic(), "messages");}
 @template.topics.topicPage(page = page, topic = model.topic(), content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
   <section class="card padded narrow">

@@ -2,8 +2,8 @@
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.MessageBrowserQuery
 @import io.castellan.server.console.messages.MessageBrowserQuery.Start
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String path
 @param MessageBrowserQuery input
 @param int partitions

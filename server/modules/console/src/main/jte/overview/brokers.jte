@@ -1,9 +1,9 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.health.BrokerHealth
 @import io.castellan.server.console.overview.KafkaClusterSummary
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param KafkaClusterSummary kafka
 <section class="card brokers" aria-labelledby="brokers-title">
   <div class="toolbar"><h2 id="brokers-title">Brokers</h2><a href="${page.link("/brokers")}" aria-label="Broker details">Details</a></div>
@@ -19,7 +19,7 @@
       @for(BrokerHealth broker : kafka.brokers())
         <tr>
           <th scope="row">
-            <a href="${page.link(WebConsoleUrlBuilder.path("brokers", broker.id()))}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
+            <a href="${page.link(UrlBuilder.path("brokers", broker.id()))}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
             @if(Integer.valueOf(broker.id()).equals(kafka.controllerId()))<span class="badge accent">Controller</span>@endif
           </th>
           <td>

@@ -1,7 +1,7 @@
 @import io.castellan.server.console.client.EnsembleMember.Role
 @import io.castellan.server.console.health.EnsembleHealth
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param EnsembleHealth ensemble
 !{boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;}
 !{boolean hasIds = ensemble.members().stream().anyMatch(member -> member.id() != null);}

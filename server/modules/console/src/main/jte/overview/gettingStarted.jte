@@ -1,7 +1,7 @@
 <%-- Shown while the user sees no topic. --%>
 @import io.castellan.server.console.overview.KafkaClusterSummary
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param KafkaClusterSummary kafka
 @param boolean mayDescribeCluster
 !{String server = kafka.bootstrapServer();}

@@ -2,8 +2,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.health.ClusterProblem
 @import io.castellan.server.console.overview.ClusterOverview
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ClusterOverview overview
 !{String tone = switch (overview.status()) { case HEALTHY -> "ok"; case WARNING -> "warning"; case CRITICAL -> "error"; case UNKNOWN -> "accent"; };}
 <section class="card health" aria-labelledby="headline">

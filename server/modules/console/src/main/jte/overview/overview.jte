@@ -1,7 +1,7 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import io.castellan.server.console.overview.ClusterOverview
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ClusterOverview model
 !{var kafka = model.kafka();}
 @template.layout(page = page, title = "Overview", content = @`

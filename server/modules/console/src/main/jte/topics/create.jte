@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.topics.TopicConsoleRoutes
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
-@param TopicConsoleRoutes.NewTopicForm model
+@import io.castellan.server.console.topics.TopicRoutes
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
+@param TopicRoutes.NewTopicForm model
 @template.layout(page = page, title = "Create topic", content = @`
   <header class="page-header"><div><a class="breadcrumb" href="${page.link("/topics")}">Topics</a><h1>Create topic</h1></div></header>
   <section class="card padded narrow">

@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.topics.TopicDetails
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param TopicDetails model
 @template.topics.topicPage(page = page, topic = model.name(), content = @`
   @template.components.live(page = page, content = @`
@@ -44,7 +44,7 @@
   @if(!page.isReadOnly() && !model.internal())
     <section class="card padded">
       <h2>Add partitions</h2>
-      @template.components.actionForm(page = page, action = WebConsoleUrlBuilder.path("topics", model.name(), "partitions"), cssClass = "form inline", content = @`
+      @template.components.actionForm(page = page, action = UrlBuilder.path("topics", model.name(), "partitions"), cssClass = "form inline", content = @`
         <label>New total <input name="count" type="number" min="${model.partitions().total() + 1}" value="${model.partitions().total() + 1}" required></label>
         <button>Add partitions</button>
       `)

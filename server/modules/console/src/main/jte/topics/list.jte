@@ -1,9 +1,9 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.topics.TopicListPage
 @import io.castellan.server.console.topics.TopicListPage.SortKey
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param TopicListPage.Search input
 @param TopicListPage model
 @template.layout(page = page, title = "Topics", content = @`
@@ -44,7 +44,7 @@
           <tbody>
           @for(var topic : model.topics().items())
             <tr>
-              <th scope="row" class="wrap"><a href="${page.link(WebConsoleUrlBuilder.path("topics", topic.name()))}">${topic.name()}</a>@if(topic.internal()) <span class="badge">Internal</span>@endif</th>
+              <th scope="row" class="wrap"><a href="${page.link(UrlBuilder.path("topics", topic.name()))}">${topic.name()}</a>@if(topic.internal()) <span class="badge">Internal</span>@endif</th>
               <td>@template.components.partitionHealth(topic.health())</td>
               <td class="numeric">${number(topic.partitions())}</td>
               <td class="numeric">${topic.replicationFactor()}</td>

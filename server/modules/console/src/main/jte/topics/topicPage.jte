@@ -1,9 +1,9 @@
 <%-- The heading and the tabs that all pages of one topic share. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.topics.InternalTopics
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String topic
 @param Content content
 @template.layout(page = page, title = topic, content = @`
@@ -12,17 +12,17 @@
     @if(InternalTopics.contains(topic))
       <span class="badge">Internal</span>
     @else
-      @template.components.actionForm(page = page, action = WebConsoleUrlBuilder.path("topics", topic), method = "DELETE", cssClass = "form inline", content = @`
+      @template.components.actionForm(page = page, action = UrlBuilder.path("topics", topic), method = "DELETE", cssClass = "form inline", content = @`
         <button class="danger">Delete topic</button>
       `)
     @endif
   </header>
   <nav class="tabs" aria-label="Topic">
-    @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("topics", topic), label = "Partitions")
-    @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("topics", topic, "messages"), label = "Messages", withSubpages = true)
-    @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("topics", topic, "groups"), label = "Groups")
-    @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("topics", topic, "history"), label = "History")
-    @template.components.tab(page = page, href = WebConsoleUrlBuilder.path("topics", topic, "configs"), label = "Config")
+    @template.components.tab(page = page, href = UrlBuilder.path("topics", topic), label = "Partitions")
+    @template.components.tab(page = page, href = UrlBuilder.path("topics", topic, "messages"), label = "Messages", withSubpages = true)
+    @template.components.tab(page = page, href = UrlBuilder.path("topics", topic, "groups"), label = "Groups")
+    @template.components.tab(page = page, href = UrlBuilder.path("topics", topic, "history"), label = "History")
+    @template.components.tab(page = page, href = UrlBuilder.path("topics", topic, "configs"), label = "Config")
   </nav>
   ${content}
 `)

@@ -1,8 +1,8 @@
 @import java.util.stream.Collectors
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.AclEntry
 @import io.castellan.server.console.zookeeper.ZnodeDetails
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZnodeDetails znode
 @param String principal
 <section class="card" aria-label="ACL">

@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDetails
 @import io.castellan.server.console.zookeeper.ZnodePage
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZnodeDetails.Selection input
 @param ZnodeDetails znode
 <section class="card" aria-label="Children">

@@ -1,9 +1,9 @@
 <%-- A searchable table of rows from a four-letter word, or the reason why there are none. --%>
 @import gg.jte.Content
 @import io.castellan.server.console.common.ListPage
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.web.TemplateContext
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param String noun
 @param String command
 @param boolean disabled

@@ -1,11 +1,11 @@
 @import io.castellan.server.console.client.ZnodePaths
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDataEncoding
 @import io.castellan.server.console.zookeeper.ZnodePage
-@import io.castellan.server.console.zookeeper.ZooKeeperConsoleRoutes
-@param WebConsoleTemplateContext page
-@param ZooKeeperConsoleRoutes.ZnodePath input
-@param ZooKeeperConsoleRoutes.Identity model
+@import io.castellan.server.console.zookeeper.ZooKeeperRoutes
+@param TemplateContext page
+@param ZooKeeperRoutes.ZnodePath input
+@param ZooKeeperRoutes.Identity model
 @template.layout(page = page, title = "Create znode", content = @`
   <header class="page-header"><div><a class="breadcrumb" href="${page.link(ZnodePage.url(input.path()))}">ZooKeeper</a><h1>Create znode</h1></div></header>
   <section class="card padded narrow">

@@ -1,8 +1,8 @@
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@import io.castellan.server.console.zookeeper.ZooKeeperConsoleRoutes
-@param WebConsoleTemplateContext page
-@param ZooKeeperConsoleRoutes.ReturnPath input
-@param ZooKeeperConsoleRoutes.Identity model
+@import io.castellan.server.console.web.TemplateContext
+@import io.castellan.server.console.zookeeper.ZooKeeperRoutes
+@param TemplateContext page
+@param ZooKeeperRoutes.ReturnPath input
+@param ZooKeeperRoutes.Identity model
 @template.zookeeper.sectionPage(page = page, title = "ZooKeeper credentials", content = @`
   @if(model.principal() != null)
     <section class="card padded narrow">

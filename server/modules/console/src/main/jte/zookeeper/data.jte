@@ -1,10 +1,10 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import java.util.Locale
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDataView
 @import io.castellan.server.console.zookeeper.ZnodeDetails
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZnodeDetails znode
 @param ZnodeDataView.Format format
 !{ZnodeDataView view = ZnodeDataView.of(znode.data(), format);}
@@ -20,8 +20,8 @@
       </nav>
     @endif
     @if(!znode.data().masked())
-      @if(!isEmpty)<a class="button small" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/data", "path", znode.path()))}">Download</a>@endif
-      @if(!page.isReadOnly())<a class="button small" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/edit", "path", znode.path()))}">Edit data</a>@endif
+      @if(!isEmpty)<a class="button small" href="${page.link(UrlBuilder.withParameter("/zookeeper/data", "path", znode.path()))}">Download</a>@endif
+      @if(!page.isReadOnly())<a class="button small" href="${page.link(UrlBuilder.withParameter("/zookeeper/edit", "path", znode.path()))}">Edit data</a>@endif
     @endif
   </div>
   <div class="stack znode-body">

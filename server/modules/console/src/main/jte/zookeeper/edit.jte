@@ -1,8 +1,8 @@
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDataEncoding
 @import io.castellan.server.console.zookeeper.ZnodeEditForm
 @import io.castellan.server.console.zookeeper.ZnodePage
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZnodeEditForm model
 @template.layout(page = page, title = "Edit " + model.path(), content = @`
   <header class="page-header"><div><a class="breadcrumb" href="${page.link(ZnodePage.url(model.path()))}">ZooKeeper</a><h1>Edit ${model.path()}</h1></div></header>

@@ -2,8 +2,8 @@
 @import java.util.Locale
 @import io.castellan.server.console.client.EnsembleMember.Role
 @import io.castellan.server.console.client.EnsembleStatus
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param EnsembleStatus model
 !{long serving = model.members().stream().filter(member -> member.role().isServing()).count();}
 !{String leader = model.members().stream().filter(member -> member.role() == Role.LEADER).map(member -> member.id() == null ? member.address().toString() : "Server " + member.id()).findFirst().orElse("–");}

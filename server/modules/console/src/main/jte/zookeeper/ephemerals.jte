@@ -1,9 +1,9 @@
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.EphemeralZnodeList
 @import io.castellan.server.console.zookeeper.ZnodePage
 @import io.castellan.server.console.zookeeper.ZkSearchAndPagingParams
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZkSearchAndPagingParams input
 @param EphemeralZnodeList model
 @template.zookeeper.sectionPage(page = page, title = "Ephemeral znodes", content = @`
@@ -14,7 +14,7 @@
     @for(var row : model.ephemerals().items())
       <tr>
         <th scope="row" class="wrap">@if(page.hasZooKeeper())<a href="${page.link(ZnodePage.url(row.path()))}">${row.path()}</a>@else${row.path()}@endif</th>
-        <td class="mono"><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", row.session()))}">${row.session()}</a></td>
+        <td class="mono"><a href="${page.link(UrlBuilder.withParameter("/zookeeper/sessions", "search", row.session()))}">${row.session()}</a></td>
       </tr>
     @endfor
     </tbody>

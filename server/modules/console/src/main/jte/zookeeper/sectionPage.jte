@@ -1,7 +1,7 @@
 <%-- The heading and the tabs that the ZooKeeper pages share. --%>
 @import gg.jte.Content
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param String title
 @param Content content
 !{String section = page.isController() ? "Controller" : "ZooKeeper";}

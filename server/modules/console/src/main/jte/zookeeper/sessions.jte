@@ -1,9 +1,9 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZooKeeperSessionList
 @import io.castellan.server.console.zookeeper.ZkSearchAndPagingParams
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZkSearchAndPagingParams input
 @param ZooKeeperSessionList model
 @template.zookeeper.sectionPage(page = page, title = "ZooKeeper sessions", content = @`
@@ -23,7 +23,7 @@
             <span class="muted">none yet</span>
           @else
             <div class="mono">${row.session()}</div>
-            <small><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/ephemerals", "search", row.session()))}">Ephemerals</a> · <a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/watches", "search", row.session()))}">Watches</a></small>
+            <small><a href="${page.link(UrlBuilder.withParameter("/zookeeper/ephemerals", "search", row.session()))}">Ephemerals</a> · <a href="${page.link(UrlBuilder.withParameter("/zookeeper/watches", "search", row.session()))}">Watches</a></small>
           @endif
         </th>
         <td><div>${row.client()}</div><small>to ${row.server()}</small></td>

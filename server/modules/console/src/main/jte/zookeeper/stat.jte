@@ -1,8 +1,8 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
+@import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.zookeeper.ZnodeStat
-@import io.castellan.server.console.web.WebConsoleTemplateContext
-@param WebConsoleTemplateContext page
+@import io.castellan.server.console.web.TemplateContext
+@param TemplateContext page
 @param ZnodeStat stat
 <section class="card" aria-label="Stat">
   <div class="toolbar"><h2>Stat</h2></div>
@@ -17,7 +17,7 @@
     <dt title="The transaction that last changed its data">mzxid</dt><dd class="mono">${stat.mzxid()}</dd>
     <dt title="The transaction that last created or deleted a child">pzxid</dt><dd class="mono">${stat.pzxid()}</dd>
     @if(stat.ephemeralOwner() != null)
-      <dt>Owner session</dt><dd class="mono"><a href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/sessions", "search", stat.ephemeralOwner()))}">${stat.ephemeralOwner()}</a></dd>
+      <dt>Owner session</dt><dd class="mono"><a href="${page.link(UrlBuilder.withParameter("/zookeeper/sessions", "search", stat.ephemeralOwner()))}">${stat.ephemeralOwner()}</a></dd>
     @endif
   </dl>
 </section>

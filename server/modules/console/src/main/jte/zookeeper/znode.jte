@@ -1,9 +1,9 @@
 @import io.castellan.server.console.client.ZnodePaths
-@import io.castellan.server.console.common.WebConsoleUrlBuilder
-@import io.castellan.server.console.web.WebConsoleTemplateContext
+@import io.castellan.server.console.common.UrlBuilder
+@import io.castellan.server.console.web.TemplateContext
 @import io.castellan.server.console.zookeeper.ZnodeDetails
 @import io.castellan.server.console.zookeeper.ZnodePage
-@param WebConsoleTemplateContext page
+@param TemplateContext page
 @param ZnodeDetails.Selection input
 @param ZnodePage model
 !{ZnodeDetails znode = model.znode();}
@@ -24,7 +24,7 @@
       </form>
       @if(znode != null && !page.isReadOnly())
         @if(znode.stat().ephemeralOwner() == null)
-          <a class="button primary" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/new", "path", model.path()))}">Create child</a>
+          <a class="button primary" href="${page.link(UrlBuilder.withParameter("/zookeeper/new", "path", model.path()))}">Create child</a>
         @endif
         @if(model.isDeletable())
           @template.components.actionForm(page = page, action = "/zookeeper/znodes", method = "DELETE", cssClass = "form inline", content = @`
@@ -43,7 +43,7 @@
       <p role="alert">${model.problem()}</p>
       @if(model.denied())
         @if(model.principal() != null)<p>You are using ${model.principal()}. ZooKeeper does not report a wrong digest password.</p>@endif
-        <div class="actions"><a class="button primary" href="${page.link(WebConsoleUrlBuilder.withParameter("/zookeeper/credentials", "path", model.path()))}">Enter ZooKeeper credentials</a></div>
+        <div class="actions"><a class="button primary" href="${page.link(UrlBuilder.withParameter("/zookeeper/credentials", "path", model.path()))}">Enter ZooKeeper credentials</a></div>
       @endif
     </section>
   @else

@@ -7,7 +7,7 @@ import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.console.WebConsoleHttpServer;
+import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.common.KafkaAcl;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.heap.StateBudget;
@@ -49,7 +49,7 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
   private final Supplier<@Nullable KafkaBroker> runningBroker;
   private final Supplier<@Nullable ZooKeeperServer> runningZooKeeper;
   private volatile @Nullable String transition = "the server is starting";
-  private volatile @Nullable WebConsoleHttpServer server;
+  private volatile @Nullable ConsoleServer server;
 
   /**
    * Creates a console that is not listening yet.
@@ -85,11 +85,11 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
   void start(@Nullable String defaultListener) throws IOException {
     ConsoleConfig configured = configOf(config, null);
     if (configured != null) {
-      server = WebConsoleHttpServer.start(configured, this);
+      server = ConsoleServer.start(configured, this);
     } else if (defaultListener != null) {
       try {
         ConsoleConfig byDefault = configOf(config, defaultListener);
-        server = byDefault == null ? null : WebConsoleHttpServer.start(byDefault, this);
+        server = byDefault == null ? null : ConsoleServer.start(byDefault, this);
       } catch (IOException | ConfigException e) {
         log.warn(
             "Starting without the web console. Set castellan.console.listener to enable it"
@@ -101,7 +101,7 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
 
   /** Returns the console's URL, or null if it is not listening. */
   @Nullable String url() {
-    WebConsoleHttpServer running = server;
+    ConsoleServer running = server;
     return running == null ? null : running.url();
   }
 
@@ -262,7 +262,7 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
 
   @Override
   public void close() {
-    WebConsoleHttpServer running = server;
+    ConsoleServer running = server;
     if (running != null) {
       running.close();
     }

@@ -1,8 +1,8 @@
 package io.castellan.server.main;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.console.WebConsoleCommandLineOptions;
-import io.castellan.server.console.WebConsoleHttpServer;
+import io.castellan.server.console.ConsoleOptions;
+import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import java.io.IOException;
 import java.util.List;
@@ -22,13 +22,12 @@ public final class ConsoleMain {
   public static void main(String[] arguments) {
     List<String> args = List.of(arguments);
     if (args.contains("--help") || args.contains("-h")) {
-      System.out.print(WebConsoleCommandLineOptions.usage());
+      System.out.print(ConsoleOptions.usage());
       return;
     }
     try {
-      WebConsoleHttpServer console =
-          WebConsoleHttpServer.start(
-              WebConsoleCommandLineOptions.parse(args), LocalServerStatusProvider.NONE);
+      ConsoleServer console =
+          ConsoleServer.start(ConsoleOptions.parse(args), LocalServerStatusProvider.NONE);
       Runtime.getRuntime().addShutdownHook(new Thread(console::close, "console-shutdown-hook"));
       LoggerFactory.getLogger(ConsoleMain.class).info("The console is at {}", console.url());
     } catch (ConfigException | IOException e) {

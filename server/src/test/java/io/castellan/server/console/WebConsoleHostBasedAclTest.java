@@ -83,7 +83,7 @@ class WebConsoleHostBasedAclTest {
 
   @Test
   void standaloneConsoleDescribesAclsWithItsOwnCredentials() throws IOException {
-    try (WebConsoleHttpServer console = standalone(ADMIN_CREDENTIALS, Map.of())) {
+    try (ConsoleServer console = standalone(ADMIN_CREDENTIALS, Map.of())) {
       remote(console.address().getPort(), "alice").get(TOPIC).expect(403).expectText(REFUSAL);
       remote(console.address().getPort(), "bob").get(TOPIC).expect(200);
     }
@@ -92,7 +92,7 @@ class WebConsoleHostBasedAclTest {
   @Test
   void standaloneConsoleRefusesRemoteUsersIfItCannotDescribeAcls() throws IOException {
     for (String credentials : List.of(NO_CREDENTIALS, ADMIN_CREDENTIALS.replace("secret", "old"))) {
-      try (WebConsoleHttpServer console = standalone(credentials, Map.of())) {
+      try (ConsoleServer console = standalone(credentials, Map.of())) {
         remote(console.address().getPort(), "bob")
             .get(TOPIC)
             .expect(403)
@@ -104,7 +104,7 @@ class WebConsoleHostBasedAclTest {
   @Test
   void remoteUserIsAcceptedWhenHostAclCheckIsDisabled() throws IOException {
     Map<String, String> config = Map.of("castellan.console.kafka.host.acl.check.enabled", "false");
-    try (WebConsoleHttpServer console = standalone(NO_CREDENTIALS, config)) {
+    try (ConsoleServer console = standalone(NO_CREDENTIALS, config)) {
       remote(console.address().getPort(), "alice").get(TOPIC).expect(200);
     }
   }
@@ -116,7 +116,7 @@ class WebConsoleHostBasedAclTest {
         .withHeader("X-Forwarded-For", "127.0.0.1");
   }
 
-  private WebConsoleHttpServer standalone(String credentials, Map<String, String> overrides)
+  private ConsoleServer standalone(String credentials, Map<String, String> overrides)
       throws IOException {
     Path commandConfig =
         Files.writeString(
@@ -126,7 +126,7 @@ class WebConsoleHostBasedAclTest {
     entries.put(ConsoleConfig.LISTENER, "127.0.0.1:0");
     entries.put("castellan.console.command.config", commandConfig.toString());
     List<HostPort> servers = List.of(HostPort.parse("bootstrap", node.bootstrapServers(), 0));
-    return WebConsoleHttpServer.start(
+    return ConsoleServer.start(
         ConsoleConfig.standalone(entries, servers, null), LocalServerStatusProvider.NONE);
   }
 

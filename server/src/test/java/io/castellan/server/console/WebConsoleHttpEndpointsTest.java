@@ -92,10 +92,9 @@ class WebConsoleHttpEndpointsTest {
   @Test
   void standaloneConsoleReportsUnreachableBrokerByAddress() throws Exception {
     String broker = "127.0.0.1:" + FreePorts.free();
-    try (WebConsoleHttpServer server =
-        WebConsoleHttpServer.start(
-            WebConsoleCommandLineOptions.parse(
-                List.of("--bootstrap-server", broker, "--listener=127.0.0.1:0")),
+    try (ConsoleServer server =
+        ConsoleServer.start(
+            ConsoleOptions.parse(List.of("--bootstrap-server", broker, "--listener=127.0.0.1:0")),
             LocalServerStatusProvider.NONE)) {
       String page =
           new WebConsoleTestClient(server.address().getPort()).get("/topics").expect(503).body();
@@ -106,9 +105,9 @@ class WebConsoleHttpEndpointsTest {
 
   @Test
   void zooKeeperSectionExplainsWhyItNeedsAReachableBroker() throws Exception {
-    try (WebConsoleHttpServer server =
-        WebConsoleHttpServer.start(
-            WebConsoleCommandLineOptions.parse(
+    try (ConsoleServer server =
+        ConsoleServer.start(
+            ConsoleOptions.parse(
                 List.of(
                     "--bootstrap-server=127.0.0.1:" + FreePorts.free(),
                     "--zookeeper=127.0.0.1:" + FreePorts.free(),

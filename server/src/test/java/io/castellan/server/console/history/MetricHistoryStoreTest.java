@@ -194,8 +194,7 @@ class MetricHistoryStoreTest {
 
   @Test
   void archiveOverItsSizeLimitLosesTheOldestHistory() throws Exception {
-    DownsampledMetricHistoryStore archive =
-        new DownsampledMetricHistoryStore(CopyOnWriteMap.inMemory(), 15 * DAY);
+    DownsampledHistory archive = new DownsampledHistory(CopyOnWriteMap.inMemory(), 15 * DAY);
     for (int day = 0; day < 10; day++) {
       MetricSampleTable samples = new MetricSampleTable();
       samples.append(START + day * DAY, Map.of(RATE, (float) day), 1);

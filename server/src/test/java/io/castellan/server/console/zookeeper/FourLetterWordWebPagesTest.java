@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
-import io.castellan.server.console.WebConsoleHttpServer;
+import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.zk.TestEnsemble;
@@ -38,8 +38,7 @@ class FourLetterWordWebPagesTest {
               List.of(),
               WebConsoleZkConnectionConfig.parse(ensemble.connectString()));
       ZooKeeper client = ensemble.client(leader);
-      try (WebConsoleHttpServer server =
-          WebConsoleHttpServer.start(config, LocalServerStatusProvider.NONE)) {
+      try (ConsoleServer server = ConsoleServer.start(config, LocalServerStatusProvider.NONE)) {
         WebConsoleTestClient console = new WebConsoleTestClient(server.address().getPort());
         client.create("/lock", null, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.EPHEMERAL);
         client.exists("/lock", true);

@@ -10,10 +10,10 @@ import io.castellan.server.console.access.AclBinding.ResourceType;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.List;
 import java.util.Objects;
@@ -41,27 +41,25 @@ final class AclAdminActions {
       @OpenApiDescription("A name, a prefix, or * for all; not needed for CLUSTER")
           @Nullable String resourceName) {
     NewAcls {
-      principal = AclScramQuotaNameValidator.checked("principal", principal.strip());
+      principal = NameValidator.checked("principal", principal.strip());
       if (!principal.matches("[^:\\s]+:\\S.*")) {
-        throw WebConsoleException.badRequest(
-            "A principal has a type and a name, such as User:alice.");
+        throw ConsoleException.badRequest("A principal has a type and a name, such as User:alice.");
       }
       if (operations.isEmpty()) {
-        throw WebConsoleException.badRequest("Select at least one operation.");
+        throw ConsoleException.badRequest("Select at least one operation.");
       }
       operations = operations.stream().distinct().toList();
-      host =
-          AclScramQuotaNameValidator.checked("host", Objects.requireNonNullElse(host, "*").strip());
+      host = NameValidator.checked("host", Objects.requireNonNullElse(host, "*").strip());
       String defaultName = resourceType == ResourceType.CLUSTER ? CLUSTER_NAME : "";
       resourceName =
-          AclScramQuotaNameValidator.checked(
+          NameValidator.checked(
               "resource name", Objects.requireNonNullElse(resourceName, defaultName).strip());
       if (resourceType == ResourceType.CLUSTER && !resourceName.equals(CLUSTER_NAME)) {
-        throw WebConsoleException.badRequest(
+        throw ConsoleException.badRequest(
             "The cluster resource is always named " + CLUSTER_NAME + ". Leave the name empty.");
       }
       if (patternType == PatternType.PREFIXED && resourceName.endsWith("*")) {
-        throw WebConsoleException.badRequest(
+        throw ConsoleException.badRequest(
             "A * in a prefix is not a wildcard. Remove it, or use the literal name * for all"
                 + " resources.");
       }
@@ -87,7 +85,7 @@ final class AclAdminActions {
     }
   }
 
-  static String create(WebConsoleSession session, NewAcls input) {
+  static String create(UserSession session, NewAcls input) {
     KafkaClusterClient kafka = session.kafka();
     List<AclBinding> acls = input.bindings();
     List<CreateAcls.Request.AclCreation> creations =
@@ -116,7 +114,7 @@ final class AclAdminActions {
   /**
    * Deletes one ACL. The DeleteAcls filter specifies every field, so it cannot match any other ACL.
    */
-  static String delete(WebConsoleSession session, AclBinding acl) {
+  static String delete(UserSession session, AclBinding acl) {
     KafkaClusterClient kafka = session.kafka();
     DeleteAcls.Request.Filter filter =
         new DeleteAcls.Request.Filter(
@@ -136,7 +134,7 @@ final class AclAdminActions {
             .get(0);
     KafkaErrorTranslator.check(result.errorCode(), result.errorMessage(), "delete the ACL");
     if (result.matchingAcls().isEmpty()) {
-      throw WebConsoleException.notFound("There is no such ACL. It may have been deleted already.");
+      throw ConsoleException.notFound("There is no such ACL. It may have been deleted already.");
     }
     for (DeleteAcls.Response.MatchingAcl match : result.matchingAcls()) {
       KafkaErrorTranslator.check(match.errorCode(), match.errorMessage(), "delete the ACL");

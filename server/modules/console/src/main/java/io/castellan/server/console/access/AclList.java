@@ -6,7 +6,7 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -55,7 +55,7 @@ public record AclList(
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
 
-  static AclList fetch(WebConsoleSession session, AclSearch input) {
+  static AclList fetch(UserSession session, AclSearch input) {
     DescribeAcls.Response response =
         describe(
             session.kafka(),

@@ -5,11 +5,11 @@ import io.castellan.kafka.protocol.message.DescribeClientQuotas;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -78,7 +78,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
 
   record QuotaId(ClientQuotaTarget entity, String key) {}
 
-  static ClientQuotas fetch(WebConsoleSession session, QuotaSearch input) {
+  static ClientQuotas fetch(UserSession session, QuotaSearch input) {
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
     List<ClientQuota> matching =
         describeAll(session.kafka()).stream()
@@ -108,10 +108,10 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     return byEntity.values().stream().flatMap(List::stream).toList();
   }
 
-  static String set(WebConsoleSession session, QuotaChange input) {
+  static String set(UserSession session, QuotaChange input) {
     ClientQuota quota = input.quota();
     if (!Double.isFinite(quota.value()) || quota.value() <= 0) {
-      throw WebConsoleException.badRequest("The value of a quota must be greater than 0.");
+      throw ConsoleException.badRequest("The value of a quota must be greater than 0.");
     }
     alter(
         session.kafka(),
@@ -121,7 +121,7 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
     return "Set " + quota.key() + " to " + quota.valueWithUnit() + ".";
   }
 
-  static String remove(WebConsoleSession session, QuotaId input) {
+  static String remove(UserSession session, QuotaId input) {
     alter(
         session.kafka(),
         input.entity(),
@@ -136,9 +136,9 @@ public record ClientQuotas(ListPage<ClientQuota> quotas) {
   private static void alter(
       KafkaClusterClient kafka, ClientQuotaTarget entity, AlterClientQuotas.Request.OpData change) {
     entity.validate();
-    AclScramQuotaNameValidator.checked("key", change.key());
+    NameValidator.checked("key", change.key());
     if (entity.isIp() != change.key().equals(IP_KEY)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           IP_KEY + " applies only to IP addresses, and is their only quota.");
     }
     AlterClientQuotas.Request request =

@@ -7,10 +7,10 @@ import io.castellan.server.auth.ScramHash;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.security.SecureRandom;
 import java.util.ArrayList;
@@ -53,17 +53,17 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
       String password,
       @OpenApiDescription("From 4096, the default, to 16384") @Nullable Integer iterations) {
     NewPassword {
-      name = AclScramQuotaNameValidator.checked("user name", name);
+      name = NameValidator.checked("user name", name);
       if (!name.equals(name.strip())) {
-        throw WebConsoleException.badRequest("The user name must not start or end with a space.");
+        throw ConsoleException.badRequest("The user name must not start or end with a space.");
       }
       mechanism = hashOf(mechanism).mechanism();
       if (password.isEmpty() || password.length() > MAX_PASSWORD_LENGTH) {
-        throw WebConsoleException.badRequest(
+        throw ConsoleException.badRequest(
             "The password must have 1 to " + MAX_PASSWORD_LENGTH + " characters.");
       }
       if (iterations != null && (iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS)) {
-        throw WebConsoleException.badRequest(
+        throw ConsoleException.badRequest(
             "iterations must be from " + MIN_ITERATIONS + " to " + MAX_ITERATIONS + ".");
       }
     }
@@ -77,12 +77,12 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
   private static ScramHash hashOf(String mechanism) {
     ScramHash hash = ScramHash.forMechanismName(mechanism.toUpperCase(Locale.ROOT));
     if (hash == null) {
-      throw WebConsoleException.badRequest("mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512.");
+      throw ConsoleException.badRequest("mechanism must be SCRAM-SHA-256 or SCRAM-SHA-512.");
     }
     return hash;
   }
 
-  static ScramUsers fetch(WebConsoleSession session, UserSearch input) {
+  static ScramUsers fetch(UserSession session, UserSearch input) {
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
     List<ScramUser> matching =
         describeAll(session.kafka()).stream()
@@ -115,7 +115,7 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
    * Sets a user's SCRAM password. Only the salted password is sent to the broker, never the
    * plaintext.
    */
-  static String setPassword(WebConsoleSession session, NewPassword input) {
+  static String setPassword(UserSession session, NewPassword input) {
     ScramHash hash = hashOf(input.mechanism());
     int iterations = Objects.requireNonNullElse(input.iterations(), MIN_ITERATIONS);
     byte[] salt = new byte[SALT_BYTES];
@@ -136,11 +136,10 @@ public record ScramUsers(ListPage<ScramUser> credentials) {
     return "Set the " + input.mechanism() + " password.";
   }
 
-  static String delete(WebConsoleSession session, CredentialId input) {
+  static String delete(UserSession session, CredentialId input) {
     AlterUserScramCredentials.Request.ScramCredentialDeletion deletion =
         new AlterUserScramCredentials.Request.ScramCredentialDeletion(
-            AclScramQuotaNameValidator.checked("user name", input.name()),
-            hashOf(input.mechanism()).code());
+            NameValidator.checked("user name", input.name()), hashOf(input.mechanism()).code());
     alter(
         session.kafka(),
         new AlterUserScramCredentials.Request(List.of(deletion), List.of()),

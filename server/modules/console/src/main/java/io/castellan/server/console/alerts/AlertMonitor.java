@@ -4,9 +4,9 @@ import io.castellan.server.config.ConsoleAlertConfig;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.BrokerHealth;
 import io.castellan.server.console.health.ClusterHealthInspector;
 import io.castellan.server.console.health.ClusterHealthSnapshot;
@@ -35,7 +35,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
   private static final RetryBackoff WEBHOOK_BACKOFF = new RetryBackoff(1_000, 30_000);
 
-  private final WebConsoleClusterConnectionSettings cluster;
+  private final ClusterConnectionConfig cluster;
   private final ConsoleAlertConfig rules;
   private final ClusterHealthInspector inspector;
   private final AlertTracker tracker;
@@ -45,7 +45,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private volatile List<Alert> alerts = List.of();
   private volatile @Nullable Integer otherSender;
 
-  private AlertMonitor(WebConsoleClusterConnectionSettings cluster, ClusterMetricHistory history) {
+  private AlertMonitor(ClusterConnectionConfig cluster, ClusterMetricHistory history) {
     this.cluster = cluster;
     rules = cluster.config().alerts();
     inspector = new ClusterHealthInspector(cluster, history);
@@ -56,8 +56,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   }
 
   /** Starts evaluating the alert rules. The console must have a webhook configured. */
-  public static AlertMonitor start(
-      WebConsoleClusterConnectionSettings cluster, ClusterMetricHistory history) {
+  public static AlertMonitor start(ClusterConnectionConfig cluster, ClusterMetricHistory history) {
     AlertMonitor monitor = new AlertMonitor(cluster, history);
     history.addListener(monitor);
     return monitor;
@@ -96,7 +95,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private ClusterHealthSnapshot inspect(KafkaClusterClient kafka) {
     try {
       return inspector.inspect(kafka);
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       return inspector.withoutKafka(e.getMessage());
     }
   }

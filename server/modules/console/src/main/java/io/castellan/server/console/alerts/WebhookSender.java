@@ -2,7 +2,7 @@ package io.castellan.server.console.alerts;
 
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.console.web.WebConsoleJsonMapper;
+import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.BlockingHttpClient.Response;
 import io.castellan.server.lane.BoundedWorkerPool;
@@ -104,7 +104,7 @@ final class WebhookSender implements AutoCloseable {
   /** Posts the notification to the webhook once. Returns the failure, or null on success. */
   private @Nullable Failure post(AlertNotification notification) {
     try {
-      Response response = http.send(url, HEADERS, WebConsoleJsonMapper.write(notification));
+      Response response = http.send(url, HEADERS, ApiJson.write(notification));
       int status = response.status();
       return response.isSuccess()
           ? null

@@ -1,6 +1,6 @@
 package io.castellan.server.console.brokers;
 
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -12,7 +12,7 @@ import java.util.Set;
  */
 public record BrokerDetails(BrokerList.BrokerSummary broker, List<String> warnings) {
 
-  static BrokerDetails fetch(WebConsoleSession session, BrokerConsoleRoutes.BrokerId input) {
+  static BrokerDetails fetch(UserSession session, BrokerRoutes.BrokerId input) {
     ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(session.kafka());
     cluster.requireKnown(input.id());
     Set<String> warnings = new LinkedHashSet<>();

@@ -5,9 +5,9 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.LogDirUsage;
-import io.castellan.server.console.web.NoHttpRequestParameters;
+import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -64,7 +64,7 @@ public record BrokerList(
     }
   }
 
-  static BrokerList fetch(WebConsoleSession session, NoHttpRequestParameters input) {
+  static BrokerList fetch(UserSession session, NoParameters input) {
     KafkaClusterClient kafka = session.kafka();
     ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(kafka);
     Set<String> warnings = new LinkedHashSet<>();

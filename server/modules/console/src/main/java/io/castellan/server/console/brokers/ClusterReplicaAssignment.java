@@ -3,7 +3,7 @@ package io.castellan.server.console.brokers;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -56,7 +56,7 @@ record ClusterReplicaAssignment(
    */
   void requireKnown(int brokerId) {
     if (!brokerIds().contains(brokerId)) {
-      throw WebConsoleException.notFound(
+      throw ConsoleException.notFound(
           "Broker " + brokerId + " is not running and has no replicas.");
     }
   }

@@ -2,10 +2,10 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -50,17 +50,15 @@ public record ConnectionsByClientSoftware(
         : List.of(row[0], row[1], row[2]);
   }
 
-  static ConnectionsByClientSoftware fetch(WebConsoleSession session, ClientSelection input) {
+  static ConnectionsByClientSoftware fetch(UserSession session, ClientSelection input) {
     if (!session.clusterPermissions().describe()) {
-      throw WebConsoleException.forbidden(
+      throw ConsoleException.forbidden(
           "The list of connected clients needs Describe permission on the cluster.");
     }
     DescribeConfigs.Response.Result result =
         session
             .kafka()
-            .send(
-                input.id(),
-                MultiResourceConfigRequestBuilder.describeBroker(input.id(), List.of(KEY)))
+            .send(input.id(), BulkConfigRequests.describeBroker(input.id(), List.of(KEY)))
             .results()
             .get(0);
     KafkaErrorTranslator.check(

@@ -12,11 +12,11 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
-import io.castellan.server.console.web.NoHttpRequestParameters;
+import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
@@ -56,7 +56,7 @@ final class ReassignmentAdminActions {
 
   private static void checkThrottle(double mibPerSecond) {
     if (toBytes(mibPerSecond) < MIN_THROTTLE_BYTES_PER_SECOND || mibPerSecond > 1_000_000) {
-      throw WebConsoleException.badRequest("The throttle must be from 0.001 to 1,000,000 MiB/s.");
+      throw ConsoleException.badRequest("The throttle must be from 0.001 to 1,000,000 MiB/s.");
     }
   }
 
@@ -64,17 +64,17 @@ final class ReassignmentAdminActions {
     return Math.round(mib * BYTES_PER_MIB);
   }
 
-  static String execute(WebConsoleSession session, PlanExecution input) {
+  static String execute(UserSession session, PlanExecution input) {
     // Check the permission first. Otherwise a user with only AlterConfigs could set the throttle,
     // fail to start the reassignment, and leave the throttle set.
     if (!session.clusterPermissions().alter()) {
-      throw WebConsoleException.forbidden("A reassignment needs Alter permission on the cluster.");
+      throw ConsoleException.forbidden("A reassignment needs Alter permission on the cluster.");
     }
     KafkaClusterClient kafka = session.kafka();
     ClusterReplicaAssignment cluster = ReassignmentPlan.fetchStableAssignment(kafka);
     List<Move> moves = ReassignmentPlan.propose(cluster, input.drain());
     if (!ReassignmentPlan.idOf(moves).equals(input.planId())) {
-      throw WebConsoleException.conflict(
+      throw ConsoleException.conflict(
           "The assignment or the brokers have changed since this plan was proposed. Nothing was"
               + " moved. Request the plan again and review it.");
     }
@@ -91,7 +91,7 @@ final class ReassignmentAdminActions {
         + ".";
   }
 
-  static String cancel(WebConsoleSession session, NoHttpRequestParameters input) {
+  static String cancel(UserSession session, NoParameters input) {
     KafkaClusterClient kafka = session.kafka();
     List<Move> moves = fetchOngoing(kafka);
     alter(kafka, moves, true);
@@ -102,12 +102,12 @@ final class ReassignmentAdminActions {
     try {
       ReassignmentThrottle.remove(kafka);
       return cancelled;
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       return cancelled + " " + e.getMessage();
     }
   }
 
-  static String setThrottle(WebConsoleSession session, ThrottleRate input) {
+  static String setThrottle(UserSession session, ThrottleRate input) {
     KafkaClusterClient kafka = session.kafka();
     long rate = toBytes(input.throttleMibPerSecond());
     Set<Integer> live =
@@ -116,7 +116,7 @@ final class ReassignmentAdminActions {
     return "Set the throttle to " + NumberAndTimeFormatter.bytes(rate) + "/s.";
   }
 
-  static String removeThrottle(WebConsoleSession session, NoHttpRequestParameters input) {
+  static String removeThrottle(UserSession session, NoParameters input) {
     ReassignmentThrottle.remove(session.kafka());
     return "Removed the replication throttle.";
   }
@@ -124,7 +124,7 @@ final class ReassignmentAdminActions {
   private static List<Move> fetchOngoing(KafkaClusterClient kafka) {
     List<Move> moves = ReassignmentProgress.fetchMoves(kafka);
     if (moves.isEmpty()) {
-      throw WebConsoleException.conflict("No reassignment is in progress.");
+      throw ConsoleException.conflict("No reassignment is in progress.");
     }
     return moves;
   }
@@ -157,7 +157,7 @@ final class ReassignmentAdminActions {
     failures.throwIfAny(moves.size());
   }
 
-  static String electPreferredLeaders(WebConsoleSession session, NoHttpRequestParameters input) {
+  static String electPreferredLeaders(UserSession session, NoParameters input) {
     KafkaClusterClient kafka = session.kafka();
     List<PartitionId> partitions = ClusterReplicaAssignment.fetch(kafka).electablePartitions();
     if (partitions.isEmpty()) {
@@ -214,7 +214,7 @@ final class ReassignmentAdminActions {
 
     void throwIfAny(int partitions) {
       if (!messages.isEmpty()) {
-        throw WebConsoleException.conflict(
+        throw ConsoleException.conflict(
             "%s The request failed for %d of %s."
                 .formatted(
                     messages.get(0),

@@ -5,10 +5,10 @@ import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -68,7 +68,7 @@ public record ReassignmentPlan(
       @OpenApiDescription("Empty if only the order of the replicas changes") List<Integer> adding,
       @Nullable Long bytesToCopy) {}
 
-  static ReassignmentPlan fetch(WebConsoleSession session, PlanGoal input) {
+  static ReassignmentPlan fetch(UserSession session, PlanGoal input) {
     KafkaClusterClient kafka = session.kafka();
     ClusterReplicaAssignment cluster = fetchStableAssignment(kafka);
     List<Move> moves = propose(cluster, input.drain());
@@ -96,7 +96,7 @@ public record ReassignmentPlan(
    */
   static ClusterReplicaAssignment fetchStableAssignment(KafkaClusterClient kafka) {
     if (!ReassignmentProgress.fetchMoves(kafka).isEmpty()) {
-      throw WebConsoleException.conflict(
+      throw ConsoleException.conflict(
           "A reassignment is in progress. Wait until it completes, or cancel it.");
     }
     return ClusterReplicaAssignment.fetch(kafka);
@@ -112,7 +112,7 @@ public record ReassignmentPlan(
         continue;
       }
       if (broker == null) {
-        throw WebConsoleException.conflict(
+        throw ConsoleException.conflict(
             "Broker %d is down, so a reassignment that keeps its replicas could not complete."
                     .formatted(id)
                 + " Start it, or select it to be drained.");

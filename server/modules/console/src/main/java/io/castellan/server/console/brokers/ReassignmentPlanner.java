@@ -1,8 +1,8 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -127,7 +127,7 @@ final class ReassignmentPlanner {
    * Returns the reassignments that move all replicas off the brokers that are not in {@code
    * remaining}. No other replica moves.
    *
-   * @throws WebConsoleException if a partition has more replicas than there are remaining brokers
+   * @throws ConsoleException if a partition has more replicas than there are remaining brokers
    */
   static List<Move> drain(List<Broker> remaining, Map<PartitionId, List<Integer>> assignment) {
     ReassignmentPlanner planner = new ReassignmentPlanner(remaining, assignment);
@@ -140,7 +140,7 @@ final class ReassignmentPlanner {
       if (!brokers.containsKey(replica)) {
         BrokerState target = bestNewBroker(partition);
         if (target == null) {
-          throw WebConsoleException.conflict(
+          throw ConsoleException.conflict(
               "Topic %s has replication factor %d, but the drain would leave %s. Add a broker first."
                   .formatted(
                       partition.id.topic(),

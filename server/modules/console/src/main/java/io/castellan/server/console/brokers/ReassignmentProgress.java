@@ -10,7 +10,7 @@ import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -51,7 +51,7 @@ public record ReassignmentProgress(
       long copiedBytes,
       long totalBytes) {}
 
-  static ReassignmentProgress fetch(WebConsoleSession session, ProgressPage input) {
+  static ReassignmentProgress fetch(UserSession session, ProgressPage input) {
     KafkaClusterClient kafka = session.kafka();
     List<Move> moves = fetchMoves(kafka);
     ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(kafka);

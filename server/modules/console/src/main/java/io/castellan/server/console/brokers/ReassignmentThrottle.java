@@ -8,7 +8,7 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
@@ -63,8 +63,7 @@ public record ReassignmentThrottle(
       for (DescribeConfigs.Response.Result topic :
           kafka
               .sendToAnyBroker(
-                  MultiResourceConfigRequestBuilder.describe(
-                      MultiResourceConfigRequestBuilder.TOPIC, batch, REPLICA_KEYS))
+                  BulkConfigRequests.describe(BulkConfigRequests.TOPIC, batch, REPLICA_KEYS))
               .results()) {
         if (topic.configs().stream().anyMatch(c -> c.value() != null && !c.value().isEmpty())) {
           throttled.add(topic.resourceName());
@@ -78,8 +77,7 @@ public record ReassignmentThrottle(
   static List<BrokerRate> fetchRates(
       KafkaClusterClient kafka, Set<Integer> brokerIds, Consumer<String> onFailure) {
     Map<Integer, KafkaCall<?, DescribeConfigs.Response>> calls = new TreeMap<>();
-    brokerIds.forEach(
-        id -> calls.put(id, MultiResourceConfigRequestBuilder.describeBroker(id, RATE_KEYS)));
+    brokerIds.forEach(id -> calls.put(id, BulkConfigRequests.describeBroker(id, RATE_KEYS)));
     List<BrokerRate> rates = new ArrayList<>();
     kafka
         .sendToEach(calls, onFailure)
@@ -164,7 +162,7 @@ public record ReassignmentThrottle(
             kafka,
             cluster,
             failure -> {
-              throw WebConsoleException.conflict("The throttle was not removed. " + failure);
+              throw ConsoleException.conflict("The throttle was not removed. " + failure);
             });
     throttle.brokers().forEach(rate -> alterBroker(kafka, rate.broker(), UNSET));
     alterTopics(
@@ -175,10 +173,7 @@ public record ReassignmentThrottle(
   private static void alterBroker(KafkaClusterClient kafka, int id, List<String> rates) {
     Map<String, List<String>> values = Map.of(Integer.toString(id), rates);
     check(
-        kafka.send(
-            id,
-            MultiResourceConfigRequestBuilder.alter(
-                MultiResourceConfigRequestBuilder.BROKER, RATE_KEYS, values)),
+        kafka.send(id, BulkConfigRequests.alter(BulkConfigRequests.BROKER, RATE_KEYS, values)),
         "broker");
   }
 
@@ -188,8 +183,7 @@ public record ReassignmentThrottle(
       values.keySet().retainAll(Set.copyOf(batch));
       check(
           kafka.sendToAnyBroker(
-              MultiResourceConfigRequestBuilder.alter(
-                  MultiResourceConfigRequestBuilder.TOPIC, REPLICA_KEYS, values)),
+              BulkConfigRequests.alter(BulkConfigRequests.TOPIC, REPLICA_KEYS, values)),
           "topic");
     }
   }

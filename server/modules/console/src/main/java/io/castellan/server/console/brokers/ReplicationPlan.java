@@ -2,7 +2,7 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.web.FileDownloadResponse;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -20,7 +20,7 @@ final class ReplicationPlan {
 
   record Selection(String topic) {}
 
-  static FileDownloadResponse download(WebConsoleSession session, Selection input) {
+  static FileDownloadResponse download(UserSession session, Selection input) {
     Metadata.Response.Topic topic = session.kafka().topic(input.topic());
     List<Metadata.Response.Broker> brokers = session.kafka().metadata(List.of()).brokers();
     Map<Integer, Integer> added = new HashMap<>();

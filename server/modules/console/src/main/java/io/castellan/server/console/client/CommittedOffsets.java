@@ -2,7 +2,7 @@ package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.OffsetFetch;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ public final class CommittedOffsets {
         for (Batch batch : sendNextBatches(kafka, remaining, share)) {
           try {
             await(kafka, batch, share).forEach(onResult);
-          } catch (WebConsoleException e) {
+          } catch (ConsoleException e) {
             remaining.remove(batch.coordinatorId());
             onFailure.accept(e.getMessage());
           }
@@ -117,7 +117,7 @@ public final class CommittedOffsets {
   private static List<GroupResult> await(KafkaClusterClient kafka, Batch batch, boolean share) {
     try {
       return KafkaClusterClient.await(batch.results());
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (share || e.status() != UNSUPPORTED) {
         throw e;
       }

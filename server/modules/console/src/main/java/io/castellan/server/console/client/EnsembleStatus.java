@@ -5,8 +5,8 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.console.client.EnsembleMember.Role;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.message.GetData;
 import java.nio.charset.StandardCharsets;
@@ -95,7 +95,7 @@ public record EnsembleStatus(
         session.rememberMembers(members.stream().limit(MAX_MEMBERS).toList());
         return;
       }
-    } catch (WebConsoleException | ConfigException e) {
+    } catch (ConsoleException | ConfigException e) {
       // Reading /zookeeper/config failed, which the warning below reports. The servers in the
       // connect string are still listed.
     }

@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.KafkaAcl;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
@@ -26,11 +26,11 @@ final class KafkaAclLoader implements AutoCloseable {
 
   private record CachedAcls(List<KafkaAcl> acls, long loadedAtMs) {}
 
-  private final WebConsoleClusterConnectionSettings cluster;
+  private final ClusterConnectionConfig cluster;
   private volatile @Nullable CachedAcls cached;
   private @Nullable KafkaClusterClient ownClient;
 
-  KafkaAclLoader(WebConsoleClusterConnectionSettings cluster) {
+  KafkaAclLoader(ClusterConnectionConfig cluster) {
     this.cluster = cluster;
   }
 
@@ -52,7 +52,7 @@ final class KafkaAclLoader implements AutoCloseable {
     List<KafkaAcl> acls;
     try {
       acls = describe(userClient);
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (e.status() != 503 || last == null) {
         throw e;
       }
@@ -75,7 +75,7 @@ final class KafkaAclLoader implements AutoCloseable {
       // The console's own credentials are unusable. The metrics history sampler already logs the
       // reason.
       return null;
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (e.status() == 401) {
         // Only the console's own credentials were rejected. Rethrowing the 401 would wrongly log
         // out the user.

@@ -4,8 +4,8 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ResponseTooLargeException;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking client for a Kafka cluster. It authenticates as one principal and opens at most two
- * connections per broker. Thread-safe. Failures are thrown as {@link WebConsoleException}.
+ * connections per broker. Thread-safe. Failures are thrown as {@link ConsoleException}.
  *
  * <p>Never send a request that makes the broker wait, such as a Fetch with a wait time. All
  * anonymous console users share one client, and a broker handles the requests of a connection in
@@ -76,7 +76,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   /** Returns the metadata of one topic, which must exist and be visible to the user. */
   public Metadata.Response.Topic topic(String name) {
     if (!name.matches("[a-zA-Z0-9._-]{1,249}")) {
-      throw WebConsoleException.notFound(
+      throw ConsoleException.notFound(
           "There is no such topic. A topic name has up to 249 letters, digits, dots, underscores"
               + " and hyphens.");
     }
@@ -125,13 +125,13 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Sends a request that any broker can serve, trying one broker after another. */
   public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
-    WebConsoleException failure = null;
+    ConsoleException failure = null;
     for (HostPort address : candidates()) {
       try {
         T result = await(sendAsync(address, call));
         lastResponder = address;
         return result;
-      } catch (WebConsoleException e) {
+      } catch (ConsoleException e) {
         if (e.status() != 503 || Thread.currentThread().isInterrupted()) {
           throw e;
         }
@@ -140,7 +140,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     }
     throw failure != null
         ? failure
-        : WebConsoleException.unavailable(
+        : ConsoleException.unavailable(
             "The broker in this process is not running yet. Its log says what it is waiting for.");
   }
 
@@ -162,7 +162,7 @@ public final class KafkaClusterClient implements AutoCloseable {
   public <T> T sendToController(KafkaCall<?, T> call) {
     int controllerId = metadata(List.of()).controllerId();
     if (controllerId < 0) {
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "The cluster has no controller at the moment. Check that ZooKeeper has a quorum.");
     }
     return send(controllerId, call);
@@ -188,7 +188,7 @@ public final class KafkaClusterClient implements AutoCloseable {
         (brokerId, result) -> {
           try {
             results.put(brokerId, await(result));
-          } catch (WebConsoleException e) {
+          } catch (ConsoleException e) {
             onFailure.accept(e.getMessage());
           }
         });
@@ -203,7 +203,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     HostPort address = brokers.get(brokerId);
     return address == null
         ? CompletableFuture.failedFuture(
-            WebConsoleException.unavailable("Broker " + brokerId + " is not running."))
+            ConsoleException.unavailable("Broker " + brokerId + " is not running."))
         : sendAsync(address, call);
   }
 
@@ -213,7 +213,7 @@ public final class KafkaClusterClient implements AutoCloseable {
       return result.get();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw WebConsoleException.unavailable("The console is shutting down.");
+      throw ConsoleException.unavailable("The console is shutting down.");
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
     }
@@ -236,22 +236,22 @@ public final class KafkaClusterClient implements AutoCloseable {
                     e.getCause() instanceof BrokerException cause ? explain(cause, address) : e));
   }
 
-  private static WebConsoleException explain(BrokerException failure, HostPort address) {
+  private static ConsoleException explain(BrokerException failure, HostPort address) {
     String broker = address.host() + ":" + address.port();
     String api = failure.api().displayName();
     return switch (failure.kind()) {
       case NO_RESPONSE ->
-          WebConsoleException.unavailable("No response from the " + failure.getMessage() + ".");
+          ConsoleException.unavailable("No response from the " + failure.getMessage() + ".");
       case CONNECTION_REFUSED ->
-          WebConsoleException.unavailable(
+          ConsoleException.unavailable(
               "No response from the broker at " + broker + ": connection refused.");
       case AUTHENTICATION_FAILED ->
-          WebConsoleException.unauthenticated("Kafka rejected the credentials.");
+          ConsoleException.unauthenticated("Kafka rejected the credentials.");
       case INVALID_REQUEST ->
-          WebConsoleException.badRequest("Cannot send " + failure.getMessage() + ".");
+          ConsoleException.badRequest("Cannot send " + failure.getMessage() + ".");
       case RESPONSE_TOO_LARGE -> new ResponseTooLargeException(broker, api);
       case UNSUPPORTED_VERSION ->
-          new WebConsoleException(
+          new ConsoleException(
               501,
               "The broker at %s does not support the %s request that this needs."
                   .formatted(broker, api));

@@ -1,7 +1,7 @@
 package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -10,7 +10,7 @@ public final class KafkaErrorTranslator {
   private KafkaErrorTranslator() {}
 
   /**
-   * Throws a {@link WebConsoleException} unless the code means success.
+   * Throws a {@link ConsoleException} unless the code means success.
    *
    * @param message the broker's error message, if the response has one
    * @param attempt what was attempted, to follow "Cannot", such as {@code create topic orders}
@@ -18,7 +18,7 @@ public final class KafkaErrorTranslator {
   public static void check(short errorCode, @Nullable String message, String attempt) {
     ErrorCode error = ErrorCode.forCode(errorCode);
     if (error != ErrorCode.NONE) {
-      throw new WebConsoleException(status(error), describe(errorCode, message, attempt));
+      throw new ConsoleException(status(error), describe(errorCode, message, attempt));
     }
   }
 

@@ -2,8 +2,8 @@ package io.castellan.server.console.client;
 
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.KafkaAcl;
-import io.castellan.server.console.common.WebConsoleException;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -19,18 +19,17 @@ public final class KafkaHostAclChecker implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(KafkaHostAclChecker.class);
   private static final String USER_TYPE = "User:";
 
-  private final WebConsoleClusterConnectionSettings cluster;
+  private final ClusterConnectionConfig cluster;
   private final KafkaAclLoader loader;
 
   /** Creates the host ACL check. It does not connect to the cluster until it needs the ACLs. */
-  public KafkaHostAclChecker(WebConsoleClusterConnectionSettings cluster) {
+  public KafkaHostAclChecker(ClusterConnectionConfig cluster) {
     this.cluster = cluster;
     this.loader = new KafkaAclLoader(cluster);
   }
 
   /**
-   * Throws a {@link WebConsoleException} unless the user may use the console from the given
-   * address.
+   * Throws a {@link ConsoleException} unless the user may use the console from the given address.
    *
    * @param userNames the names that brokers may know the user by; empty if it could be any name
    * @param clientAddress the address of the browser or API client; null if it is not known
@@ -50,13 +49,13 @@ public final class KafkaHostAclChecker implements AutoCloseable {
     }
     List<KafkaAcl> acls = loader.load(userClient);
     if (acls == null) {
-      throw WebConsoleException.forbidden(
+      throw ConsoleException.forbidden(
           "The console cannot read Kafka's ACLs to check that they allow your address. An operator"
               + " must give it credentials with Describe permission on the cluster, in"
               + " castellan.console.command.config.");
     }
     KafkaAcl bypassed =
-        new ConsoleVersusClientAclComparison(config.kafkaSourceAddresses(), clientAddress)
+        new HostAclComparison(config.kafkaSourceAddresses(), clientAddress)
             .findBypassedAcl(acls, principal -> mayBeUser(principal, userNames));
     if (bypassed != null) {
       log.info(
@@ -66,7 +65,7 @@ public final class KafkaHostAclChecker implements AutoCloseable {
           bypassed.principal(),
           bypassed.host(),
           bypassed.resource().name());
-      throw WebConsoleException.forbidden(
+      throw ConsoleException.forbidden(
           "Your Kafka ACLs depend on the host, and the console might get permissions that "
               + (clientAddress == null ? "your address behind the proxy" : clientAddress)
               + " does not have. Connect from a host that the ACLs allow, or ask an operator: the"

@@ -1,6 +1,6 @@
 package io.castellan.server.console.client;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -23,7 +23,7 @@ public final class MetadataPropagationWaiter {
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (WebConsoleException cannotRead) {
+    } catch (ConsoleException cannotRead) {
       // Ignore the failed read. The update has already succeeded, and this user may lack permission
       // to read the result.
     }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.client;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 
 /** Validates, splits and joins znode paths. */
 public final class ZnodePaths {
@@ -9,16 +9,16 @@ public final class ZnodePaths {
   /** Returns a path if it is valid by ZooKeeper's rules, and otherwise throws a 400 failure. */
   public static String validate(String path) {
     if (!path.startsWith("/")) {
-      throw WebConsoleException.badRequest("A znode path must start with a slash.");
+      throw ConsoleException.badRequest("A znode path must start with a slash.");
     }
     if (path.chars().anyMatch(ZnodePaths::isForbidden)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "A znode path cannot have control characters, emoji or private-use characters.");
     }
     String closed = path + "/";
     if (!path.equals("/")
         && (closed.contains("//") || closed.contains("/./") || closed.contains("/../"))) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "A znode path cannot end with a slash, or have an empty name, . or .. in it.");
     }
     return path;
@@ -60,7 +60,7 @@ public final class ZnodePaths {
     try {
       validate(path);
       return true;
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       return false;
     }
   }

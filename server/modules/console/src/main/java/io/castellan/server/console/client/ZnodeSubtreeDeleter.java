@@ -1,7 +1,7 @@
 package io.castellan.server.console.client;
 
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.data.Stat;
 import java.util.ArrayList;
@@ -48,10 +48,10 @@ public final class ZnodeSubtreeDeleter {
       }
       try {
         zooKeeper.multi(batch, "delete " + path + " and its descendants");
-      } catch (WebConsoleException e) {
+      } catch (ConsoleException e) {
         String progress =
             " " + NumberAndTimeFormatter.count(deleted, "znode") + " had been deleted before that.";
-        throw deleted == 0 ? e : new WebConsoleException(e.status(), e.getMessage() + progress);
+        throw deleted == 0 ? e : new ConsoleException(e.status(), e.getMessage() + progress);
       }
       deleted = end;
     }
@@ -60,7 +60,7 @@ public final class ZnodeSubtreeDeleter {
 
   private static List<String> parentsFirst(ZooKeeperClient zooKeeper, String root) {
     if (zooKeeper.stat(root) == null) {
-      throw WebConsoleException.notFound("There is no znode " + root + ".");
+      throw ConsoleException.notFound("There is no znode " + root + ".");
     }
     List<String> paths = new ArrayList<>(List.of(root));
     long chars = 0;
@@ -98,8 +98,8 @@ public final class ZnodeSubtreeDeleter {
     return paths;
   }
 
-  private static WebConsoleException tooLarge(String root) {
-    return WebConsoleException.conflict(
+  private static ConsoleException tooLarge(String root) {
+    return ConsoleException.conflict(
         "Nothing was deleted, because "
             + root
             + " has too many descendants. The console deletes at most "

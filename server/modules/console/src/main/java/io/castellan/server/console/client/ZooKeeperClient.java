@@ -1,8 +1,8 @@
 package io.castellan.server.console.client;
 
 import io.castellan.server.console.client.ZooKeeperSession.Operation;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.server.zkclient.ZkOperationResult;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A blocking ZooKeeper client for one request of a console user. Paths are absolute; {@link
- * #kafkaPath} adds Kafka's chroot. A failure is thrown as a {@link WebConsoleException}.
+ * #kafkaPath} adds Kafka's chroot. A failure is thrown as a {@link ConsoleException}.
  *
  * <p>Methods that take many paths pipeline their requests. They leave out the znodes that do not
  * exist or that the user may not read.
@@ -237,7 +237,7 @@ public final class ZooKeeperClient {
 
   private static void requireWithinBatchLimit(AtomicLong totalBytes) {
     if (totalBytes.get() > MAX_BATCH_BYTES) {
-      throw WebConsoleException.conflict(
+      throw ConsoleException.conflict(
           "These znodes are too large for the console, which reads at most "
               + NumberAndTimeFormatter.bytes((long) MAX_BATCH_BYTES)
               + " at once. Use zkCli.sh.");
@@ -297,7 +297,7 @@ public final class ZooKeeperClient {
    */
   public void selectChildren(String path, int numChildren, ZnodeChildPageCollector selection) {
     if (numChildren > MAX_LISTED_CHILDREN) {
-      throw WebConsoleException.conflict(
+      throw ConsoleException.conflict(
           "The console lists the children of a znode only if it has at most "
               + NumberAndTimeFormatter.number(MAX_LISTED_CHILDREN)
               + ". Open a child by its path.");
@@ -315,7 +315,7 @@ public final class ZooKeeperClient {
       LARGE_LISTS.release(permits);
     }
     if (result.error() == KeeperError.CONNECTION_LOSS) {
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "The connection to ZooKeeper was lost while listing the children. That also happens if"
               + " their names exceed "
               + NumberAndTimeFormatter.bytes((long) ZooKeeperSession.MAX_RESPONSE_BYTES)
@@ -423,7 +423,7 @@ public final class ZooKeeperClient {
   private <T> Map<String, ZkOperationResult<T>> runAll(
       List<String> paths, Function<String, Operation<T>> operation) {
     if (paths.size() > MAX_BATCH_PATHS) {
-      throw WebConsoleException.conflict(
+      throw ConsoleException.conflict(
           "The console reads at most "
               + NumberAndTimeFormatter.count(MAX_BATCH_PATHS, "znode")
               + " at once.");
@@ -442,7 +442,7 @@ public final class ZooKeeperClient {
     if (reasons.contains(Refusal.ACL_NOT_READABLE)) {
       throw toException(KeeperError.NO_AUTH, operation);
     } else if (!reasons.isEmpty()) {
-      throw WebConsoleException.forbidden(
+      throw ConsoleException.forbidden(
           "Cannot "
               + operation
               + ": the ACL allows that by IP address, and no entry matches your own address or"
@@ -493,46 +493,45 @@ public final class ZooKeeperClient {
    *
    * @param operation what was attempted, such as {@code delete /app}
    */
-  private static WebConsoleException toException(KeeperError error, String operation) {
+  private static ConsoleException toException(KeeperError error, String operation) {
     String failed = "Cannot " + operation + ": ";
     return switch (error) {
-      case NO_NODE ->
-          WebConsoleException.notFound(failed + "the znode or its parent does not exist.");
+      case NO_NODE -> ConsoleException.notFound(failed + "the znode or its parent does not exist.");
       case NO_AUTH ->
-          WebConsoleException.forbidden(
+          ConsoleException.forbidden(
               failed + "the ACL does not allow it. Enter ZooKeeper credentials that it names.");
       // Respond with HTTP 403, because 401 would end the user's console session.
       case AUTH_FAILED ->
-          WebConsoleException.forbidden(
+          ConsoleException.forbidden(
               "ZooKeeper did not accept this user name and password. For SASL, the server must also"
                   + " offer DIGEST-MD5, which zookeeper.fips-mode turns off.");
       case SESSION_CLOSED_REQUIRE_SASL_AUTH ->
-          WebConsoleException.forbidden(
+          ConsoleException.forbidden(
               failed + "the server requires authentication. Enter ZooKeeper credentials.");
       case BAD_VERSION ->
-          WebConsoleException.conflict(
+          ConsoleException.conflict(
               failed + "the znode has changed since you read it. Reload it and try again.");
-      case NODE_EXISTS -> WebConsoleException.conflict(failed + "the znode already exists.");
-      case NOT_EMPTY -> WebConsoleException.conflict(failed + "the znode has children.");
+      case NODE_EXISTS -> ConsoleException.conflict(failed + "the znode already exists.");
+      case NOT_EMPTY -> ConsoleException.conflict(failed + "the znode has children.");
       case NO_CHILDREN_FOR_EPHEMERALS ->
-          WebConsoleException.conflict(failed + "an ephemeral znode cannot have children.");
-      case QUOTA_EXCEEDED -> WebConsoleException.conflict(failed + "it would exceed a hard quota.");
+          ConsoleException.conflict(failed + "an ephemeral znode cannot have children.");
+      case QUOTA_EXCEEDED -> ConsoleException.conflict(failed + "it would exceed a hard quota.");
       case INVALID_ACL ->
-          WebConsoleException.badRequest(
+          ConsoleException.badRequest(
               failed
                   + "ZooKeeper rejected the ACL. Check its schemes and ids. The scheme auth needs"
                   + " ZooKeeper credentials.");
       case BAD_ARGUMENTS ->
-          WebConsoleException.badRequest(failed + "ZooKeeper does not allow that for this path.");
+          ConsoleException.badRequest(failed + "ZooKeeper does not allow that for this path.");
       case MARSHALLING_ERROR ->
-          WebConsoleException.badRequest(
+          ConsoleException.badRequest(
               failed + "the request is larger than jute.maxbuffer allows (1 MiB by default).");
       case CONNECTION_LOSS, SESSION_EXPIRED ->
-          WebConsoleException.unavailable(
+          ConsoleException.unavailable(
               failed
                   + "there is no connection to ZooKeeper. Check that it is running and has"
                   + " a quorum. If this was a change, it may still have been applied.");
-      default -> WebConsoleException.unavailable(failed + "ZooKeeper returned " + error + ".");
+      default -> ConsoleException.unavailable(failed + "ZooKeeper returned " + error + ".");
     };
   }
 }

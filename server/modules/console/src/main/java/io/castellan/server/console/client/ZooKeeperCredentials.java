@@ -1,6 +1,6 @@
 package io.castellan.server.console.client;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.zk.protocol.data.Id;
@@ -41,7 +41,7 @@ public record ZooKeeperCredentials(Scheme scheme, String user, String password) 
         || user.contains(":")
         || both.length() > MAX_CHARS
         || both.chars().anyMatch(Character::isISOControl)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "ZooKeeper credentials need a user name without a colon. They may have up to "
               + MAX_CHARS
               + " characters, and no control characters.");
@@ -57,7 +57,7 @@ public record ZooKeeperCredentials(Scheme scheme, String user, String password) 
         return new ZooKeeperCredentials(scheme, pair[0], pair[1]);
       }
     }
-    throw WebConsoleException.badRequest(
+    throw ConsoleException.badRequest(
         "The " + HEADER + " header must be \"digest USER:PASSWORD\" or \"sasl USER:PASSWORD\".");
   }
 

@@ -3,8 +3,8 @@ package io.castellan.server.console.client;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zkclient.ZkClient;
@@ -53,7 +53,7 @@ public final class ZooKeeperSession implements AutoCloseable {
 
   private static final Semaphore OPEN_SESSIONS = new Semaphore(MAX_OPEN_SESSIONS);
 
-  private final WebConsoleClusterConnectionSettings cluster;
+  private final ClusterConnectionConfig cluster;
   private final WebConsoleZkConnectionConfig access;
   private final NettyTransport transport;
   private @Nullable ZooKeeperCredentials credentials;
@@ -79,10 +79,10 @@ public final class ZooKeeperSession implements AutoCloseable {
    * @param credentials null for an unauthenticated session
    */
   public ZooKeeperSession(
-      WebConsoleClusterConnectionSettings cluster, @Nullable ZooKeeperCredentials credentials) {
+      ClusterConnectionConfig cluster, @Nullable ZooKeeperCredentials credentials) {
     WebConsoleZkConnectionConfig configured = cluster.config().zooKeeper();
     if (configured == null) {
-      throw WebConsoleException.notFound("This console shows only Kafka. It has no ZooKeeper.");
+      throw ConsoleException.notFound("This console shows only Kafka. It has no ZooKeeper.");
     }
     this.cluster = cluster;
     this.access = configured;
@@ -93,7 +93,7 @@ public final class ZooKeeperSession implements AutoCloseable {
             : cluster.transport().withSecurity(TlsContext.open(configured.tls()).clientSecurity());
   }
 
-  WebConsoleClusterConnectionSettings cluster() {
+  ClusterConnectionConfig cluster() {
     return cluster;
   }
 
@@ -110,7 +110,7 @@ public final class ZooKeeperSession implements AutoCloseable {
     List<HostPort> servers =
         access.servers().isEmpty() ? cluster.servers().zooKeeperAddresses() : access.servers();
     if (servers.isEmpty()) {
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "The ZooKeeper server in this process is not running yet. Its log says why.");
     }
     return servers;
@@ -171,7 +171,7 @@ public final class ZooKeeperSession implements AutoCloseable {
       // Disconnect from ZooKeeper, so that a write that is still queued cannot be sent after the
       // user was told that it failed.
       disconnect(connected);
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "ZooKeeper at "
               + NumberAndTimeFormatter.list(servers())
               + " did not respond within "
@@ -179,13 +179,13 @@ public final class ZooKeeperSession implements AutoCloseable {
               + ". Check that it is running and has a quorum.");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw WebConsoleException.unavailable("The console is shutting down.");
+      throw ConsoleException.unavailable("The console is shutting down.");
     }
   }
 
   private synchronized ZkClient connect() {
     if (closed) {
-      throw WebConsoleException.unauthenticated("The session has ended. Reload the page.");
+      throw ConsoleException.unauthenticated("The session has ended. Reload the page.");
     }
     ZkClient current = client == null ? open() : client;
     client = current;
@@ -208,7 +208,7 @@ public final class ZooKeeperSession implements AutoCloseable {
             .withMaxReceivedBytes(MAX_RESPONSE_BYTES);
     settings = credentials == null ? settings : credentials.applyTo(settings);
     if (!OPEN_SESSIONS.tryAcquire()) {
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "The console has "
               + MAX_OPEN_SESSIONS
               + " ZooKeeper sessions open, which is its limit. Try again in a minute.");

@@ -24,7 +24,7 @@ public record ListPage<T>(List<T> items, int page, int pageSize, int total) {
       List<T> all, @Nullable Integer page, @Nullable Integer pageSize) {
     int size = pageSize == null ? DEFAULT_PAGE_SIZE : pageSize;
     if (size < 1 || size > MAX_PAGE_SIZE) {
-      throw WebConsoleException.badRequest("pageSize must be from 1 to " + MAX_PAGE_SIZE + ".");
+      throw ConsoleException.badRequest("pageSize must be from 1 to " + MAX_PAGE_SIZE + ".");
     }
     int number = Math.max(1, Math.min(page == null ? 1 : page, pageCount(all.size(), size)));
     int from = (number - 1) * size;

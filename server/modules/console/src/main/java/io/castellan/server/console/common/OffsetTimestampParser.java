@@ -17,7 +17,7 @@ public final class OffsetTimestampParser {
    * negative timestamps special meanings.
    *
    * @param text such a number, or an ISO 8601 date or time, which is in UTC unless it has an offset
-   * @throws WebConsoleException if the text is neither
+   * @throws ConsoleException if the text is neither
    */
   public static long parse(String text) {
     String iso = text.strip().replace(' ', 'T');
@@ -37,7 +37,7 @@ public final class OffsetTimestampParser {
       millis = -1;
     }
     if (millis < 0 || millis > MAX_TIME_MS) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "time must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the"
               + " epoch.");
     }

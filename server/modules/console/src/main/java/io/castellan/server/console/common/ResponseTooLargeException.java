@@ -1,7 +1,7 @@
 package io.castellan.server.console.common;
 
 /** Thrown when a broker's response is larger than the console accepts. */
-public final class ResponseTooLargeException extends WebConsoleException {
+public final class ResponseTooLargeException extends ConsoleException {
   private static final long serialVersionUID = 1L;
 
   /**

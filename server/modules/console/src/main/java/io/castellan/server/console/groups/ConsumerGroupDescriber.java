@@ -67,7 +67,7 @@ final class ConsumerGroupDescriber {
                         ? Assignments.ofClassic(member.memberAssignment())
                         : Map.of(),
                     type == GroupType.CONNECT
-                        ? ClassicAssignmentParser.connectTasks(
+                        ? ConnectAssignmentParser.connectTasks(
                             member.memberMetadata(), member.memberAssignment())
                         : List.of()));
     return new Result(

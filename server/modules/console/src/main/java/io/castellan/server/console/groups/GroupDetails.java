@@ -5,7 +5,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
@@ -52,9 +52,9 @@ public record GroupDetails(
    * partitions and members to return.
    */
   public record Selection(
-      @OpenApiDescription(ConsumerGroupUrlParameters.GROUP_DESCRIPTION) String group,
-      @OpenApiDescription(ConsumerGroupUrlParameters.STORAGE_DESCRIPTION)
-          ConsumerGroupUrlParameters.@Nullable OffsetStorage storage,
+      @OpenApiDescription(GroupUrlParameters.GROUP_DESCRIPTION) String group,
+      @OpenApiDescription(GroupUrlParameters.STORAGE_DESCRIPTION)
+          GroupUrlParameters.@Nullable OffsetStorage storage,
       @OpenApiDescription("Only the partitions of this topic") @Nullable String topic,
       @Nullable SortKey sort,
       @OpenApiDescription("The page of partitions") @Nullable Integer page,
@@ -62,8 +62,8 @@ public record GroupDetails(
       @Nullable Integer pageSize) {
 
     /** Returns the URL parameters that identify the group in the console. */
-    public ConsumerGroupUrlParameters address() {
-      return new ConsumerGroupUrlParameters(group, storage);
+    public GroupUrlParameters address() {
+      return new GroupUrlParameters(group, storage);
     }
   }
 
@@ -108,10 +108,8 @@ public record GroupDetails(
         .orElse(null);
   }
 
-  static GroupDetails fetch(
-      ConsumerGroupAdminClientFactory stores, WebConsoleSession session, Selection input) {
-    ConsumerGroupAdminClient.Snapshot snapshot =
-        stores.open(session, input.address()).load(input.address().id());
+  static GroupDetails fetch(GroupAdminFactory stores, UserSession session, Selection input) {
+    GroupAdmin.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
     ListedGroup group = snapshot.group();
     GroupDescription description = snapshot.description();
     Map<PartitionId, Position> offsets = description.positions(group.type(), snapshot.offsets());

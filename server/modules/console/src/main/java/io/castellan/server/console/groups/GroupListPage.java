@@ -2,7 +2,7 @@ package io.castellan.server.console.groups;
 
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -39,14 +39,13 @@ public record GroupListPage(ListPage<GroupSummary> groups, List<String> warnings
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
 
-  static GroupListPage fetch(
-      ConsumerGroupAdminClientFactory stores, WebConsoleSession session, Search input) {
+  static GroupListPage fetch(GroupAdminFactory stores, UserSession session, Search input) {
     if (input.topic() != null) {
       // Look up the topic only to check access: this throws unless the user may describe it.
       session.kafka().topic(input.topic());
     }
     Set<String> warnings = new LinkedHashSet<>();
-    Map<ListedGroup, ConsumerGroupAdminClient> all = stores.listAll(session, warnings::add);
+    Map<ListedGroup, GroupAdmin> all = stores.listAll(session, warnings::add);
     String text = Objects.requireNonNullElse(input.search(), "").strip().toLowerCase(Locale.ROOT);
     List<ListedGroup> matching =
         all.keySet().stream()
@@ -58,8 +57,7 @@ public record GroupListPage(ListPage<GroupSummary> groups, List<String> warnings
     // Members and offsets are fetched only for the groups on the requested page, unless sorting or
     // filtering needs them for all groups.
     GroupSummarizer summarizer = new GroupSummarizer(session.kafka(), input.topic(), warnings::add);
-    Function<ListedGroup, ConsumerGroupAdminClient> storeOf =
-        group -> Objects.requireNonNull(all.get(group));
+    Function<ListedGroup, GroupAdmin> storeOf = group -> Objects.requireNonNull(all.get(group));
     SortKey sort = Objects.requireNonNullElse(input.sort(), SortKey.NAME);
     ListPage<GroupSummary> page;
     if (sort == SortKey.NAME && input.topic() == null) {

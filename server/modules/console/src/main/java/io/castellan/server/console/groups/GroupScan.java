@@ -24,13 +24,13 @@ public final class GroupScan {
   /** Reports each of Kafka's groups whose offsets can be fetched. */
   public static void forEach(
       KafkaClusterClient kafka, Consumer<Progress> onGroup, Consumer<String> onFailure) {
-    ConsumerGroupAdminClient store = new KafkaConsumerGroupAdminClient(kafka);
+    GroupAdmin store = new KafkaGroupAdmin(kafka);
     forEach(store, store.list(onFailure), (id, description) -> {}, onGroup, onFailure);
   }
 
   /** Reports the description and then the progress of each group, as far as they can be fetched. */
   static void forEach(
-      ConsumerGroupAdminClient store,
+      GroupAdmin store,
       List<ListedGroup> groups,
       BiConsumer<String, GroupDescription> onDescription,
       Consumer<Progress> onProgress,
@@ -56,7 +56,7 @@ public final class GroupScan {
 
   /** A group that is listed as empty needs no request. */
   private static Map<String, GroupDescription> describe(
-      ConsumerGroupAdminClient store, List<ListedGroup> groups, Consumer<String> onFailure) {
+      GroupAdmin store, List<ListedGroup> groups, Consumer<String> onFailure) {
     Map<String, GroupDescription> descriptions = new HashMap<>();
     List<ListedGroup> mayHaveMembers = new ArrayList<>();
     for (ListedGroup group : groups) {

@@ -53,7 +53,7 @@ final class GroupSummarizer {
    * Returns one row of the console's consumer group list for each given group, in the same order.
    */
   List<GroupSummary> summarize(
-      List<ListedGroup> groups, Function<ListedGroup, ConsumerGroupAdminClient> storeOf) {
+      List<ListedGroup> groups, Function<ListedGroup, GroupAdmin> storeOf) {
     Map<ListedGroup, Row> rows = new LinkedHashMap<>();
     groups.forEach(group -> rows.put(group, new Row()));
     groups.stream()

@@ -16,7 +16,7 @@ public record GroupSummary(
         @Nullable Long lag) {
 
   /** Returns the URL parameters that identify the group in the console. */
-  public ConsumerGroupUrlParameters address() {
-    return ConsumerGroupUrlParameters.of(id, type);
+  public GroupUrlParameters address() {
+    return GroupUrlParameters.of(id, type);
   }
 }

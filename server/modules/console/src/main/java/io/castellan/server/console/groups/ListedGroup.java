@@ -1,9 +1,9 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 
 /**
- * A group as a {@link ConsumerGroupAdminClient} lists it.
+ * A group as a {@link GroupAdmin} lists it.
  *
  * @param state empty if the listing does not include the state, so that the group must be described
  * @param coordinatorId -1 for a group in ZooKeeper
@@ -13,8 +13,8 @@ record ListedGroup(
   static final String EMPTY_STATE = "Empty";
 
   /** Returns the exception that rejects an operation because the group still has members. */
-  WebConsoleException stillActive(String attempt) {
-    return WebConsoleException.conflict(
+  ConsoleException stillActive(String attempt) {
+    return ConsoleException.conflict(
         "Cannot "
             + attempt
             + " group "

@@ -3,10 +3,10 @@ package io.castellan.server.console.groups;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
@@ -28,7 +28,7 @@ public record OffsetResetPreview(
     List<OffsetChange> changes,
     @OpenApiDescription("What was left out or adjusted, and why") List<String> notes,
     @OpenApiDescription("The value to send to POST /groups/{group}/offsets")
-        List<ConsumerGroupAdminActions.PartitionOffset> offsets) {
+        List<GroupActions.PartitionOffset> offsets) {
 
   /**
    * Limits the partitions in one offset reset, so that the HTTP request that applies it does not
@@ -45,9 +45,8 @@ public record OffsetResetPreview(
       String topic, int partition, @Nullable Long currentOffset, long newOffset, long newLag) {}
 
   static OffsetResetPreview fetch(
-      ConsumerGroupAdminClientFactory stores, WebConsoleSession session, OffsetResetRequest input) {
-    ConsumerGroupAdminClient.Snapshot snapshot =
-        stores.open(session, input.address()).load(input.address().id());
+      GroupAdminFactory stores, UserSession session, OffsetResetRequest input) {
+    GroupAdmin.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
     List<String> notes = new ArrayList<>();
     List<OffsetChange> changes =
         input.to() == null ? List.of() : changes(session.kafka(), snapshot.offsets(), input, notes);
@@ -57,10 +56,7 @@ public record OffsetResetPreview(
         changes,
         notes,
         changes.stream()
-            .map(
-                c ->
-                    new ConsumerGroupAdminActions.PartitionOffset(
-                        c.topic(), c.partition(), c.newOffset()))
+            .map(c -> new GroupActions.PartitionOffset(c.topic(), c.partition(), c.newOffset()))
             .toList());
   }
 
@@ -138,7 +134,7 @@ public record OffsetResetPreview(
               : input.partitions();
       for (int partition : partitions) {
         if (partition < 0 || partition >= count) {
-          throw WebConsoleException.badRequest(
+          throw ConsoleException.badRequest(
               "Topic "
                   + topic
                   + " has no partition "
@@ -151,7 +147,7 @@ public record OffsetResetPreview(
       }
     }
     if (selected.size() > MAX_PARTITIONS) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "At most "
               + NumberAndTimeFormatter.count(MAX_PARTITIONS, "partition")
               + " can be reset at once. Choose a topic or some of its partitions.");
@@ -172,7 +168,7 @@ public record OffsetResetPreview(
    */
   private static <T> T require(@Nullable T lookupResult, PartitionId id) {
     if (lookupResult == null) {
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "Cannot look up the offsets of "
               + id
               + ", because its leader is not available. Try again later, or choose other"

@@ -1,7 +1,7 @@
 package io.castellan.server.console.groups;
 
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.OffsetTimestampParser;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * to.
  */
 public record OffsetResetRequest(
-    @OpenApiDescription(ConsumerGroupUrlParameters.GROUP_DESCRIPTION) String group,
-    @OpenApiDescription(ConsumerGroupUrlParameters.STORAGE_DESCRIPTION)
-        ConsumerGroupUrlParameters.@Nullable OffsetStorage storage,
+    @OpenApiDescription(GroupUrlParameters.GROUP_DESCRIPTION) String group,
+    @OpenApiDescription(GroupUrlParameters.STORAGE_DESCRIPTION)
+        GroupUrlParameters.@Nullable OffsetStorage storage,
     @OpenApiDescription("Without it, the preview has no changes") @Nullable Target to,
     @OpenApiDescription(
             "For TIME: ISO 8601, in UTC unless it has an offset, or milliseconds since 1970")
@@ -42,19 +42,19 @@ public record OffsetResetRequest(
   public OffsetResetRequest {
     topic = topic == null || topic.isBlank() ? null : topic.strip();
     if (topic == null && !partitions.isEmpty()) {
-      throw WebConsoleException.badRequest("Choose the topic that the partitions belong to.");
+      throw ConsoleException.badRequest("Choose the topic that the partitions belong to.");
     } else if (to == Target.TIME) {
       OffsetTimestampParser.parse(Objects.requireNonNullElse(time, ""));
     } else if (to == Target.OFFSET && (offset == null || offset < 0)) {
-      throw WebConsoleException.badRequest("offset is required, and must be 0 or more.");
+      throw ConsoleException.badRequest("offset is required, and must be 0 or more.");
     } else if (to == Target.SHIFT && shiftBy == null) {
-      throw WebConsoleException.badRequest("shiftBy is required.");
+      throw ConsoleException.badRequest("shiftBy is required.");
     }
   }
 
   /** Returns the URL parameters that identify the group in the console. */
-  public ConsumerGroupUrlParameters address() {
-    return new ConsumerGroupUrlParameters(group, storage);
+  public GroupUrlParameters address() {
+    return new GroupUrlParameters(group, storage);
   }
 
   /**

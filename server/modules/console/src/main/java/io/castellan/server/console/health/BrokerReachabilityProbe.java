@@ -3,7 +3,7 @@ package io.castellan.server.console.health;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.BrokerHealth.LogDir;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.HashMap;
@@ -46,7 +46,7 @@ final class BrokerReachabilityProbe {
         (brokerId, result) -> {
           try {
             logDirs.put(brokerId, KafkaClusterClient.await(result));
-          } catch (WebConsoleException e) {
+          } catch (ConsoleException e) {
             failures.put(brokerId, e.getMessage());
           }
         });
@@ -64,7 +64,7 @@ final class BrokerReachabilityProbe {
             request.isDone()
                 ? request
                 : CompletableFuture.failedFuture(
-                    WebConsoleException.unavailable(
+                    ConsoleException.unavailable(
                         "The broker did not respond within " + TIMEOUT_SECONDS + " s.")));
   }
 

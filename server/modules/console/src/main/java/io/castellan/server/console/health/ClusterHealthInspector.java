@@ -11,11 +11,11 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.console.client.ClusterAuthorizedOperations;
+import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.client.ZooKeeperSession;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import java.util.ArrayList;
@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterHealthInspector implements AutoCloseable {
   private static final String NEEDS_DESCRIBE = "This needs Describe permission on the cluster.";
 
-  private final WebConsoleClusterConnectionSettings cluster;
+  private final ClusterConnectionConfig cluster;
   private final @Nullable ZooKeeperSession zooKeeper;
   private final GroupLagLookup lags;
   private final StateUsageProbe stateProbe;
@@ -47,8 +47,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
   /**
    * Creates a cluster health inspector. It opens no connection until the first health check runs.
    */
-  public ClusterHealthInspector(
-      WebConsoleClusterConnectionSettings cluster, ClusterMetricHistory history) {
+  public ClusterHealthInspector(ClusterConnectionConfig cluster, ClusterMetricHistory history) {
     this.cluster = cluster;
     lags = new GroupLagLookup(cluster.config(), history);
     stateProbe = new StateUsageProbe(cluster.servers());
@@ -65,7 +64,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
    * Runs the health checks and returns a snapshot of the cluster's health.
    *
    * @param kafka the user's client, or null if the console shows only ZooKeeper
-   * @throws WebConsoleException if Kafka no longer accepts the user's credentials
+   * @throws ConsoleException if Kafka no longer accepts the user's credentials
    */
   public ClusterHealthSnapshot inspect(@Nullable KafkaClusterClient kafka) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
@@ -80,7 +79,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
         mayDescribeCluster = ClusterAuthorizedOperations.fetch(kafka).describe();
       }
       return withKafka(kafka, metadata, mayDescribeCluster);
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (e.status() == 401 && cluster.config().requiresLogin()) {
         throw e;
       }
@@ -207,7 +206,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
                 "Individual voters", "Only a leader knows their state.", ENSEMBLE_MEMBER_DOWN));
       }
       return quorum;
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       String reason =
           e.status() == 501
               ? "The cluster uses ZooKeeper. Start the console with --zookeeper to see it."
@@ -236,7 +235,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
       }
       usages.addAll(stateProbe.remote(zooKeeper, status.members(), skipped));
       return EnsembleHealth.of(status);
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       skipped.add(
           new SkippedHealthCheck("ZooKeeper", e.getMessage(), NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
       return null;

@@ -9,9 +9,9 @@ import static io.castellan.server.console.health.ClusterProblem.Severity.WARNING
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.PartitionHealth;
-import io.castellan.server.console.common.WebConsoleUrlBuilder;
-import io.castellan.server.console.groups.ConsumerGroupUrlParameters;
+import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.groups.GroupType;
+import io.castellan.server.console.groups.GroupUrlParameters;
 import io.castellan.server.console.health.ClusterHealthSnapshot.KafkaState;
 import io.castellan.server.console.health.ClusterProblem.Link;
 import io.castellan.server.console.health.ClusterProblem.Severity;
@@ -295,10 +295,9 @@ public final class ClusterProblemDetector {
                     + ".json --execute")
             .affects(
                 List.of(
-                    new Link(name, WebConsoleUrlBuilder.path("topics", name)),
+                    new Link(name, UrlBuilder.path("topics", name)),
                     new Link(
-                        "Download the plan",
-                        WebConsoleUrlBuilder.path("topics", name, "replication-plan"))));
+                        "Download the plan", UrlBuilder.path("topics", name, "replication-plan"))));
       }
     }
   }
@@ -358,8 +357,7 @@ public final class ClusterProblemDetector {
   }
 
   private static List<Link> links(BrokerHealth broker) {
-    return List.of(
-        new Link("Broker " + broker.id(), WebConsoleUrlBuilder.path("brokers", broker.id())));
+    return List.of(new Link("Broker " + broker.id(), UrlBuilder.path("brokers", broker.id())));
   }
 
   private void checkTransactions(KafkaState kafka) {
@@ -394,7 +392,7 @@ public final class ClusterProblemDetector {
             hanging.stream()
                 .map(HangingTransaction::partition)
                 .distinct()
-                .map(id -> new Link(id.toString(), WebConsoleUrlBuilder.path("topics", id.topic())))
+                .map(id -> new Link(id.toString(), UrlBuilder.path("topics", id.topic())))
                 .toList());
   }
 
@@ -408,8 +406,7 @@ public final class ClusterProblemDetector {
                 + " delete the group if it is no longer used."
             : "Check that the group's consumers are running and are not stuck on one partition. If they"
                 + " are too slow, add consumers, up to the number of partitions.";
-    ConsumerGroupUrlParameters group =
-        ConsumerGroupUrlParameters.of(lag.group(), GroupType.CLASSIC);
+    GroupUrlParameters group = GroupUrlParameters.of(lag.group(), GroupType.CLASSIC);
     List<Link> links = List.of(new Link(group.displayName(), group.url()));
     if (lag.isAboveThreshold()) {
       new Report(ClusterProblemKind.HIGH_LAG, lag.group(), WARNING)
@@ -462,9 +459,7 @@ public final class ClusterProblemDetector {
     List<Link> links() {
       return countByTopic.entrySet().stream()
           .sorted(Map.Entry.<String, Integer>comparingByValue().reversed())
-          .map(
-              topic ->
-                  new Link(topic.getKey(), WebConsoleUrlBuilder.path("topics", topic.getKey())))
+          .map(topic -> new Link(topic.getKey(), UrlBuilder.path("topics", topic.getKey())))
           .toList();
     }
   }

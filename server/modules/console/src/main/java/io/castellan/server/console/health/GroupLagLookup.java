@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.console.client.DescribePermissionChecker;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.ClusterMetricSample;
-import io.castellan.server.console.history.ConsumerGroupWithGrowingLag;
+import io.castellan.server.console.history.GrowingLag;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -62,7 +62,7 @@ final class GroupLagLookup {
     if (Objects.requireNonNull(config.kafka()).restrictsAccess()) {
       try {
         groups = DescribePermissionChecker.describableGroups(kafka, groups);
-      } catch (WebConsoleException e) {
+      } catch (ConsoleException e) {
         skipped.add(new SkippedHealthCheck("Lag", e.getMessage(), HIGH_LAG, GROWING_LAG));
         return null;
       }
@@ -86,7 +86,7 @@ final class GroupLagLookup {
         metadata.topics().stream().map(t -> String.valueOf(t.name())).collect(Collectors.toSet());
     long windowMs = Math.min(GROWTH_SAMPLES * config.history().intervalMs(), MAX_WINDOW_MS);
     Map<String, Long> growth = new HashMap<>();
-    for (ConsumerGroupWithGrowingLag growing : history.growingLags(Duration.ofMillis(windowMs))) {
+    for (GrowingLag growing : history.growingLags(Duration.ofMillis(windowMs))) {
       if (topics.contains(growing.topic())) {
         growth.merge(growing.group(), growing.toLag() - growing.fromLag(), Long::sum);
       }

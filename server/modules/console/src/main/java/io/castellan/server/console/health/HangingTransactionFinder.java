@@ -10,7 +10,7 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
@@ -104,7 +104,7 @@ final class HangingTransactionFinder {
         List<HangingTransaction> idle = idleTransactions(kafka, open, idleSinceMs, gaps::add);
         found.addAll(idle.isEmpty() ? idle : unknownToCoordinators(kafka, brokers, idle));
       }
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       return new Result(
           List.of(), e.getMessage(), true, Clock.SYSTEM.monotonicMs() + SHORT_CACHE_MS);
     }
@@ -155,7 +155,7 @@ final class HangingTransactionFinder {
   }
 
   private static void fail(String brokerFailure) {
-    throw WebConsoleException.unavailable(brokerFailure);
+    throw ConsoleException.unavailable(brokerFailure);
   }
 
   private static long maxTimeoutMs(KafkaClusterClient kafka, int brokerId) {
@@ -165,7 +165,7 @@ final class HangingTransactionFinder {
           return Long.parseLong(entry.value().strip());
         }
       }
-    } catch (WebConsoleException notPermitted) {
+    } catch (ConsoleException notPermitted) {
       // The user may lack DescribeConfigs permission. Continue the search for hanging transactions
       // with the default transaction.max.timeout.ms.
     }
@@ -220,7 +220,7 @@ final class HangingTransactionFinder {
    * Returns those of the suspected hanging transactions that no transaction coordinator knows
    * about.
    *
-   * @throws WebConsoleException if a coordinator does not respond, because the result would then be
+   * @throws ConsoleException if a coordinator does not respond, because the result would then be
    *     unreliable
    */
   private static List<HangingTransaction> unknownToCoordinators(

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.util.List;
@@ -35,12 +35,12 @@ final class MetadataQuorumProbe {
    * Returns the state of the KRaft metadata quorum.
    *
    * @param reachable the ids of brokers that are known to respond
-   * @throws WebConsoleException if the state is not known; its HTTP status is 501 if the cluster
-   *     runs in ZooKeeper mode
+   * @throws ConsoleException if the state is not known; its HTTP status is 501 if the cluster runs
+   *     in ZooKeeper mode
    */
   EnsembleHealth describe(KafkaClusterClient kafka, List<Integer> reachable) {
     if (reachable.isEmpty()) {
-      throw WebConsoleException.unavailable("No broker responds at its advertised address.");
+      throw ConsoleException.unavailable("No broker responds at its advertised address.");
     }
     if (Clock.SYSTEM.monotonicMs() < retryAtMs) {
       return EnsembleHealth.KRAFT_WITHOUT_LEADER;
@@ -52,7 +52,7 @@ final class MetadataQuorumProbe {
     DescribeQuorum.Response response;
     try {
       response = KafkaClusterClient.await(BrokerReachabilityProbe.withTimeout(request));
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (request.isDone()) {
         throw e;
       }
@@ -71,7 +71,7 @@ final class MetadataQuorumProbe {
 
   /**
    * Returns whether the error code means that the quorum has no leader. Any other error is thrown
-   * as a {@link WebConsoleException}.
+   * as a {@link ConsoleException}.
    */
   private static boolean meansNoLeader(short errorCode, @Nullable String message) {
     ErrorCode error = ErrorCode.forCode(errorCode);

@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionHealth;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -61,7 +61,7 @@ final class MinIsrLookup {
           }
         }
       }
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       reason = e.getMessage();
     }
     if (values.size() < resources.size()) {

@@ -3,9 +3,9 @@ package io.castellan.server.console.history;
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.ConsoleMetricHistoryConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.lane.BoundedWorkerPool;
 import java.io.IOException;
@@ -34,7 +34,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
 
   private static final long FIRST_SAMPLE_DELAY_MS = 5_000;
 
-  private final WebConsoleClusterConnectionSettings cluster;
+  private final ClusterConnectionConfig cluster;
   private final ConsoleMetricHistoryConfig config;
   private final List<MetricSampleListener> listeners = new CopyOnWriteArrayList<>();
   private final BoundedWorkerPool worker = new BoundedWorkerPool("console-history", 1, 1);
@@ -62,7 +62,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
    */
   public record Throughput(double recordsPerSecond, @Nullable Double bytesPerSecond) {}
 
-  private ClusterMetricHistory(WebConsoleClusterConnectionSettings cluster) {
+  private ClusterMetricHistory(ClusterConnectionConfig cluster) {
     this.cluster = cluster;
     this.config = cluster.config().history();
   }
@@ -71,7 +71,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
    * Starts sampling as soon as the local servers are ready. Sampling stops when the console's event
    * loop shuts down.
    */
-  public static ClusterMetricHistory start(WebConsoleClusterConnectionSettings cluster) {
+  public static ClusterMetricHistory start(ClusterConnectionConfig cluster) {
     ClusterMetricHistory history = new ClusterMetricHistory(cluster);
     long intervalMs = history.config.intervalMs();
     cluster
@@ -110,7 +110,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
    *
    * @param window at least three sampling intervals, and at most 30 minutes
    */
-  public List<ConsumerGroupWithGrowingLag> growingLags(Duration window) {
+  public List<GrowingLag> growingLags(Duration window) {
     MetricHistoryStore current = isCurrent() ? store() : null;
     if (current == null) {
       return List.of();
@@ -118,7 +118,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
     long fromMs = lastSampleMs - window.toMillis();
     MetricSampleTable lags = current.recentLags(fromMs);
     boolean coversWindow = lags.rowCount() > 0 && lags.timeMs(0) < fromMs + 2 * config.intervalMs();
-    return coversWindow ? ConsumerGroupWithGrowingLag.find(lags) : List.of();
+    return coversWindow ? GrowingLag.find(lags) : List.of();
   }
 
   /** Returns the latest sample, or null if there is none yet or the last attempt failed. */
@@ -241,7 +241,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
       return;
     }
     String reason =
-        e instanceof WebConsoleException refused
+        e instanceof ConsoleException refused
             ? refused.getMessage()
             : "The server's log has the details.";
     // Do not log the failure while a local server is not ready, for example during shutdown. That

@@ -7,7 +7,7 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -60,15 +60,14 @@ final class ClusterMetricSampler {
    * Takes a sample of the cluster's metrics. Values that are unreliable because a request failed
    * are omitted, and appear as gaps in the charts.
    *
-   * @throws WebConsoleException if no broker responds
+   * @throws ConsoleException if no broker responds
    */
   Result sample(long nowMs) {
     Metadata.Response metadata = kafka.allMetadata();
     List<Integer> brokerIds =
         metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList();
     if (brokerIds.isEmpty()) {
-      throw WebConsoleException.unavailable(
-          "The broker has not received the cluster's metadata yet.");
+      throw ConsoleException.unavailable("The broker has not received the cluster's metadata yet.");
     }
     boolean mayDescribeCluster = !restricted || ClusterAuthorizedOperations.fetch(kafka).describe();
     List<String> warnings = new ArrayList<>();

@@ -2,9 +2,9 @@ package io.castellan.server.console.history;
 
 import io.castellan.server.console.client.DescribePermissionChecker;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -39,9 +39,9 @@ final class MetricChartAuthorizer {
   /**
    * Fails unless the viewer may describe everything that the query names.
    *
-   * @throws WebConsoleException with status 403, or 404 for a topic that does not exist
+   * @throws ConsoleException with status 403, or 404 for a topic that does not exist
    */
-  static void authorize(WebConsoleSession session, MetricChartQuery query) {
+  static void authorize(UserSession session, MetricChartQuery query) {
     KafkaClusterClient kafka = session.kafka();
     if (query.topic() != null) {
       kafka.topic(query.topic());
@@ -49,7 +49,7 @@ final class MetricChartAuthorizer {
     String group = query.group();
     if (group != null
         && DescribePermissionChecker.describableGroups(kafka, List.of(group)).isEmpty()) {
-      throw WebConsoleException.forbidden("This chart needs Describe permission on the group.");
+      throw ConsoleException.forbidden("This chart needs Describe permission on the group.");
     }
     boolean needsCluster =
         switch (query.metric()) {
@@ -58,7 +58,7 @@ final class MetricChartAuthorizer {
           default -> true;
         };
     if (needsCluster && !session.clusterPermissions().describe()) {
-      throw WebConsoleException.forbidden("This chart needs Describe permission on the cluster.");
+      throw ConsoleException.forbidden("This chart needs Describe permission on the cluster.");
     }
   }
 

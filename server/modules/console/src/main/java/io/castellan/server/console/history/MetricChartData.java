@@ -2,7 +2,7 @@ package io.castellan.server.console.history;
 
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -39,7 +39,7 @@ public record MetricChartData(
           List<@Nullable Double> values) {}
 
   static MetricChartData fetch(
-      WebConsoleSession session, MetricChartQuery query, ClusterMetricHistory history) {
+      UserSession session, MetricChartQuery query, ClusterMetricHistory history) {
     query.validate();
     long rangeMs = Math.min(query.rangeMs(), history.config().retentionMs());
     MetricChartAuthorizer.authorize(session, query);

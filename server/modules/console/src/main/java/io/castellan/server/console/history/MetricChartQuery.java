@@ -1,6 +1,6 @@
 package io.castellan.server.console.history;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
@@ -31,25 +31,25 @@ public record MetricChartQuery(
   /** Rejects parameters that do not apply to the metric. */
   void validate() {
     if (topic != null && !metric.isPerTopic()) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "topic applies only to records_in, bytes_in, size and lag.");
     }
     if (group != null && metric != ChartedMetric.LAG) {
-      throw WebConsoleException.badRequest("group applies only to lag.");
+      throw ConsoleException.badRequest("group applies only to lag.");
     }
     if (broker != null && (metric != ChartedMetric.SIZE || topic != null)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "broker applies only to size, and not together with topic.");
     }
     if (group != null && group.length() > MAX_NAME_LENGTH) {
-      throw WebConsoleException.badRequest("group is too long.");
+      throw ConsoleException.badRequest("group is too long.");
     }
   }
 
   long rangeMs() {
     Matcher parts = RANGE.matcher(range == null ? "1h" : range);
     if (!parts.matches()) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "range must be a number of minutes, hours or days, such as 30m, 6h or 15d.");
     }
     TimeUnit unit =

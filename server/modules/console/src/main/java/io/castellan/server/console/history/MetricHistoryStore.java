@@ -18,9 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Stores metric samples. Recent samples are kept in memory and in a {@link
- * RecentMetricSamplesFile}; older ones are in a {@link DownsampledMetricHistoryStore}. A storage
- * failure is logged and affects only the metric history. One thread appends, and any thread may
- * read.
+ * RecentMetricSamplesFile}; older ones are in a {@link DownsampledHistory}. A storage failure is
+ * logged and affects only the metric history. One thread appends, and any thread may read.
  *
  * <p>Recent samples are archived at the start of an hour, but only once enough have accumulated. A
  * small cluster therefore does not load the archive's MapDB library during its first day.
@@ -65,7 +64,7 @@ final class MetricHistoryStore implements AutoCloseable {
   private final ConsoleMetricHistoryConfig config;
   private final @Nullable Path directory;
   private final @Nullable RecentMetricSamplesFile journal;
-  private final DownsampledMetricHistoryStore archive;
+  private final DownsampledHistory archive;
   private final int maxSeries;
 
   // Only the appending thread changes the following fields, while it holds this object's monitor.
@@ -84,7 +83,7 @@ final class MetricHistoryStore implements AutoCloseable {
     this.journal = journal;
     this.recent = recent;
     archive =
-        new DownsampledMetricHistoryStore(
+        new DownsampledHistory(
             directory == null
                 ? CopyOnWriteMap.inMemory()
                 : new MapDbCopyOnWriteMap(directory.resolve(ARCHIVE_FILE)),

@@ -33,7 +33,7 @@ public record DisplayedRecord(
   /** A record header. Names need not be unique. */
   public record Header(String name, @Nullable RecordFieldDisplayText value) {}
 
-  static DisplayedRecord of(ScannedRecordOrUnreadableRange record, KeyValueDisplayFormat view) {
+  static DisplayedRecord of(ScanEntry record, KeyValueDisplayFormat view) {
     TimestampType timestampType = record.batch().timestampType();
     Compression compression = record.batch().compression();
     boolean hasTimestamp = record.timestamp() >= 0;
@@ -55,7 +55,7 @@ public record DisplayedRecord(
         describeProblem(record));
   }
 
-  static @Nullable String describeProblem(ScannedRecordOrUnreadableRange record) {
+  static @Nullable String describeProblem(ScanEntry record) {
     return record.lastOffset() == record.offset()
         ? record.problem()
         : "Offsets "

@@ -8,9 +8,9 @@ import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.ResponseTooLargeException;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
@@ -154,7 +154,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
         results.put(read.partition(), new Result(List.of(batch), null));
       }
       return;
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (e.status() != 503) {
         throw e;
       }

@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.List;
 import java.util.Objects;
 
@@ -22,7 +22,7 @@ public record MessageBrowserPage(
   private static final int PREVIEW_BYTES = 2_048;
 
   static MessageBrowserPage fetch(
-      TopicMessageReader reader, WebConsoleSession session, MessageBrowserQuery query) {
+      TopicMessageReader reader, UserSession session, MessageBrowserQuery query) {
     int limit = query.limitOr(DEFAULT_LIMIT, MAX_LIMIT);
     TopicMessageReader.Step step = reader.read(session.kafka(), query, limit, PREVIEW_BYTES);
     KeyValueDisplayFormat view =

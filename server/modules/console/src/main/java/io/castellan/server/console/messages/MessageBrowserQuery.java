@@ -1,8 +1,8 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.OffsetTimestampParser;
-import io.castellan.server.console.common.WebConsoleException;
-import io.castellan.server.console.common.WebConsoleUrlBuilder;
+import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.OpenApiDescription;
 import java.time.Instant;
 import java.time.LocalDateTime;
@@ -55,20 +55,20 @@ public record MessageBrowserQuery(
   /** Rejects invalid query parameters, such as a negative offset. */
   public MessageBrowserQuery {
     if (from == Start.OFFSET && offset == null) {
-      throw WebConsoleException.badRequest("offset is required to read from an offset.");
+      throw ConsoleException.badRequest("offset is required to read from an offset.");
     }
     if (from == Start.TIME && time == null) {
-      throw WebConsoleException.badRequest("time is required to read from a time.");
+      throw ConsoleException.badRequest("time is required to read from a time.");
     }
     if (offset != null && offset < 0) {
-      throw WebConsoleException.badRequest("offset must not be negative.");
+      throw ConsoleException.badRequest("offset must not be negative.");
     }
     if (time != null) {
       OffsetTimestampParser.parse(time);
     }
     if (Stream.of(key, value, header)
         .anyMatch(text -> text != null && text.length() > MAX_FILTER_CHARS)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "A filter has at most " + MAX_FILTER_CHARS + " characters.");
     }
   }
@@ -115,7 +115,7 @@ public record MessageBrowserQuery(
     parameters.put("view", view == null ? null : view.name().toLowerCase(Locale.ROOT));
     String url = path;
     for (Map.Entry<String, @Nullable Object> parameter : parameters.entrySet()) {
-      url = WebConsoleUrlBuilder.withParameter(url, parameter.getKey(), parameter.getValue());
+      url = UrlBuilder.withParameter(url, parameter.getKey(), parameter.getValue());
     }
     return url;
   }
@@ -126,7 +126,7 @@ public record MessageBrowserQuery(
 
   int limitOr(int defaultLimit, int maxLimit) {
     if (limit != null && (limit < 1 || limit > maxLimit)) {
-      throw WebConsoleException.badRequest("limit must be from 1 to " + maxLimit + ".");
+      throw ConsoleException.badRequest("limit must be from 1 to " + maxLimit + ".");
     }
     return limit == null ? defaultLimit : limit;
   }

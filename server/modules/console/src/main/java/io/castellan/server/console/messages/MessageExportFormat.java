@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.web.WebConsoleJsonMapper;
+import io.castellan.server.console.web.ApiJson;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -41,11 +41,11 @@ enum MessageExportFormat {
   }
 
   /** Formats one record for the export file, including the line ending. */
-  String format(ScannedRecordOrUnreadableRange record) {
+  String format(ScanEntry record) {
     Encoded key = encode(record.key());
     Encoded value = encode(record.value());
     List<Map<String, @Nullable String>> headers = new ArrayList<>();
-    for (ScannedRecordOrUnreadableRange.Header header : record.headers()) {
+    for (ScanEntry.Header header : record.headers()) {
       Encoded encoded = encode(header.value());
       Map<String, @Nullable String> entry = new LinkedHashMap<>();
       entry.put("name", header.name());
@@ -69,17 +69,17 @@ enum MessageExportFormat {
             ? "The record is too large and was truncated."
             : DisplayedRecord.describeProblem(record));
     if (this == JSONL) {
-      return WebConsoleJsonMapper.write(fields) + "\n";
+      return ApiJson.write(fields) + "\n";
     }
     fields.put(
         "timestamp", record.timestamp() < 0 ? null : Instant.ofEpochMilli(record.timestamp()));
-    fields.put("headers", headers.isEmpty() ? null : WebConsoleJsonMapper.write(headers));
+    fields.put("headers", headers.isEmpty() ? null : ApiJson.write(headers));
     return fields.values().stream()
         .map(MessageExportFormat::csvCell)
         .collect(Collectors.joining(",", "", "\r\n"));
   }
 
-  private Encoded encode(ScannedRecordOrUnreadableRange.@Nullable Field field) {
+  private Encoded encode(ScanEntry.@Nullable Field field) {
     if (field == null) {
       return new Encoded(null, null);
     }

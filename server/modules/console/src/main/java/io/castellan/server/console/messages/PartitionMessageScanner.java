@@ -29,7 +29,7 @@ final class PartitionMessageScanner {
   private final TopicScanOptions options;
   private final RecordScanLimiter budget;
   private final RecordBatchScanner decoder;
-  private final Deque<ScannedRecordOrUnreadableRange> buffer = new ArrayDeque<>();
+  private final Deque<ScanEntry> buffer = new ArrayDeque<>();
 
   /**
    * The range of offsets that is still to be decoded: {@code from} is inclusive, and {@code to} is
@@ -175,11 +175,11 @@ final class PartitionMessageScanner {
     return !buffer.isEmpty();
   }
 
-  ScannedRecordOrUnreadableRange peek() {
+  ScanEntry peek() {
     return buffer.getFirst();
   }
 
-  ScannedRecordOrUnreadableRange next() {
+  ScanEntry next() {
     return buffer.removeFirst();
   }
 

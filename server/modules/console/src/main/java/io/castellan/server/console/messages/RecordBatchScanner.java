@@ -22,7 +22,7 @@ final class RecordBatchScanner {
    *
    * @param complete false if the batch may hold further matching records after these
    */
-  record Matches(Collection<ScannedRecordOrUnreadableRange> records, boolean complete) {}
+  record Matches(Collection<ScanEntry> records, boolean complete) {}
 
   RecordBatchScanner(int partition, TopicScanOptions options, RecordScanLimiter budget) {
     this.partition = partition;
@@ -50,8 +50,7 @@ final class RecordBatchScanner {
         Records entry = new Records().wrap(content);
         entry.next();
         entry.ensureValid();
-        ScannedRecordOrUnreadableRange.BatchAttributes attributes =
-            attributes(entry, batch.transaction());
+        ScanEntry.BatchAttributes attributes = attributes(entry, batch.transaction());
         reader.open(entry);
         while (problem == null
             && nextOffset <= lastOffset
@@ -60,9 +59,7 @@ final class RecordBatchScanner {
           Record record = reader.record();
           long offset = record.offset();
           if (offset >= nextOffset && offset <= lastOffset && options.filter().matches(record)) {
-            matches.add(
-                ScannedRecordOrUnreadableRange.copyOf(
-                    partition, record, attributes, options.maxFieldBytes()));
+            matches.add(ScanEntry.copyOf(partition, record, attributes, options.maxFieldBytes()));
           }
           nextOffset = Math.max(nextOffset, offset + 1);
           expandedBytes += record.sizeInBytes();
@@ -83,18 +80,17 @@ final class RecordBatchScanner {
       budget.addScanned(expandedBytes);
     }
     if (problem != null && nextOffset <= lastOffset && matches.wantsMore()) {
-      matches.add(
-          ScannedRecordOrUnreadableRange.unreadable(partition, nextOffset, lastOffset, problem));
+      matches.add(ScanEntry.unreadable(partition, nextOffset, lastOffset, problem));
     }
     return matches.result();
   }
 
-  private static ScannedRecordOrUnreadableRange.BatchAttributes attributes(
+  private static ScanEntry.BatchAttributes attributes(
       Records entry, TransactionStatus transaction) {
     return entry.magic() == RecordBatch.MAGIC
-        ? new ScannedRecordOrUnreadableRange.BatchAttributes(
+        ? new ScanEntry.BatchAttributes(
             transaction, entry.batch().timestampType(), entry.batch().compression())
-        : new ScannedRecordOrUnreadableRange.BatchAttributes(
+        : new ScanEntry.BatchAttributes(
             transaction, entry.legacy().timestampType(), entry.legacy().compression());
   }
 
@@ -103,7 +99,7 @@ final class RecordBatchScanner {
    * matches, and a backward scan keeps the last ones.
    */
   private final class Collector {
-    private final Deque<ScannedRecordOrUnreadableRange> records = new ArrayDeque<>();
+    private final Deque<ScanEntry> records = new ArrayDeque<>();
     private final int maxRecords;
     private long bytes;
     private boolean complete = true;
@@ -117,7 +113,7 @@ final class RecordBatchScanner {
       return options.newestFirst() || complete;
     }
 
-    void add(ScannedRecordOrUnreadableRange record) {
+    void add(ScanEntry record) {
       bytes += record.retainedBytes();
       if (options.newestFirst()) {
         records.addFirst(record);

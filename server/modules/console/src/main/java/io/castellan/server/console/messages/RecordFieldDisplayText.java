@@ -24,7 +24,7 @@ public record RecordFieldDisplayText(
   private static final int BYTES_PER_LINE = 16;
 
   static @Nullable RecordFieldDisplayText of(
-      ScannedRecordOrUnreadableRange.@Nullable Field field, KeyValueDisplayFormat view) {
+      ScanEntry.@Nullable Field field, KeyValueDisplayFormat view) {
     if (field == null) {
       return null;
     }
@@ -63,7 +63,7 @@ public record RecordFieldDisplayText(
    * Decodes a record key or value as text. Returns null if it is not valid UTF-8, or contains
    * control characters other than tab and line breaks.
    */
-  static @Nullable String decodeText(ScannedRecordOrUnreadableRange.Field field) {
+  static @Nullable String decodeText(ScanEntry.Field field) {
     byte[] bytes = field.bytes();
     for (byte b : bytes) {
       if ((b >= 0 && b < ' ' && b != '\t' && b != '\n' && b != '\r') || b == 0x7f) {

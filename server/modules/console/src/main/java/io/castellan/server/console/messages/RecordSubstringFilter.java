@@ -39,7 +39,7 @@ final class RecordSubstringFilter {
   }
 
   private static boolean hasHeader(Record record, SearchProcessorFactory substring) {
-    for (RecordHeader candidate : ScannedRecordOrUnreadableRange.headersOf(record)) {
+    for (RecordHeader candidate : ScanEntry.headersOf(record)) {
       byte[] name = (candidate.key() + "=").getBytes(StandardCharsets.UTF_8);
       byte[] content = candidate.value();
       if (contains(

@@ -1,9 +1,9 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.Locale;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -28,8 +28,7 @@ public final class SingleKafkaRecordReader {
 
   record PartSelection(String topic, int partition, long offset, Part part) {}
 
-  static DisplayedRecord fetch(
-      TopicMessageReader reader, WebConsoleSession session, Selection input) {
+  static DisplayedRecord fetch(TopicMessageReader reader, UserSession session, Selection input) {
     return DisplayedRecord.of(
         reader.readOne(
             session.kafka(), input.topic(), input.partition(), input.offset(), MAX_SHOWN_BYTES),
@@ -37,8 +36,8 @@ public final class SingleKafkaRecordReader {
   }
 
   static FileDownloadResponse download(
-      TopicMessageReader reader, WebConsoleSession session, PartSelection input) {
-    ScannedRecordOrUnreadableRange record =
+      TopicMessageReader reader, UserSession session, PartSelection input) {
+    ScanEntry record =
         reader.readOne(
             session.kafka(),
             input.topic(),
@@ -46,13 +45,12 @@ public final class SingleKafkaRecordReader {
             input.offset(),
             RecordScanLimiter.MAX_RECORD_BYTES);
     if (record.problem() != null) {
-      throw new WebConsoleException(422, record.problem());
+      throw new ConsoleException(422, record.problem());
     }
     String part = input.part().name().toLowerCase(Locale.ROOT);
-    ScannedRecordOrUnreadableRange.Field field =
-        input.part() == Part.KEY ? record.key() : record.value();
+    ScanEntry.Field field = input.part() == Part.KEY ? record.key() : record.value();
     if (field == null) {
-      throw WebConsoleException.notFound("The " + part + " of this record is null.");
+      throw ConsoleException.notFound("The " + part + " of this record is null.");
     }
     return new FileDownloadResponse(
         input.topic() + "-" + input.partition() + "-" + input.offset() + "-" + part + ".bin",

@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.List;
 
 /** One part of an export file. The client requests the parts in turn and concatenates them. */
@@ -20,13 +20,13 @@ record TopicExportFileChunk(
 
   static TopicExportFileChunk fetch(
       TopicMessageReader reader,
-      WebConsoleSession session,
+      UserSession session,
       MessageBrowserQuery query,
       MessageExportFormat format) {
     TopicMessageReader.Step step =
         reader.read(
             session.kafka(), query, query.limitOr(MAX_RECORDS, MAX_RECORDS), MAX_FIELD_BYTES);
-    List<ScannedRecordOrUnreadableRange> records = step.scan().records();
+    List<ScanEntry> records = step.scan().records();
     StringBuilder content = new StringBuilder(query.cursor() == null ? format.fileHeader() : "");
     records.forEach(record -> content.append(format.format(record)));
     return new TopicExportFileChunk(

@@ -3,7 +3,7 @@ package io.castellan.server.console.messages;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -34,7 +34,7 @@ final class TopicMessageReader {
   private static final int MAX_LIVE_BACKLOG = 1_000;
 
   private final Semaphore scans = new Semaphore(MAX_CONCURRENT_SCANS, true);
-  private final MessageBrowserCursorSerde cursors = new MessageBrowserCursorSerde();
+  private final CursorCodec cursors = new CursorCodec();
 
   /**
    * The result of one request to read a topic.
@@ -97,22 +97,21 @@ final class TopicMessageReader {
   }
 
   /** Reads the record at an offset, whatever the outcome of its transaction. */
-  ScannedRecordOrUnreadableRange readOne(
+  ScanEntry readOne(
       KafkaClusterClient kafka, String topic, int partition, long offset, int maxFieldBytes) {
     TopicOffsets offsets = TopicOffsets.fetch(kafka, topic, partition);
     if (offsets.available().isEmpty()) {
-      throw WebConsoleException.unavailable(
+      throw ConsoleException.unavailable(
           "Partition " + partition + " has no available leader. Check the brokers.");
     }
     TopicOffsets.Bounds bounds = offsets.available().get(0);
     String absent = "Partition " + partition + " has no record at offset " + offset + ". ";
     if (offset < bounds.logStartOffset()) {
-      throw WebConsoleException.notFound(
+      throw ConsoleException.notFound(
           absent + "Its log starts at offset " + bounds.logStartOffset() + ".");
     }
     if (offset >= bounds.highWatermark()) {
-      throw WebConsoleException.notFound(
-          absent + "Its end offset is " + bounds.highWatermark() + ".");
+      throw ConsoleException.notFound(absent + "Its end offset is " + bounds.highWatermark() + ".");
     }
     TopicScanResult scan =
         scan(
@@ -123,10 +122,10 @@ final class TopicMessageReader {
             new TopicScanOptions(false, RecordSubstringFilter.ALL, true, 1, maxFieldBytes));
     String error = scan.errors().get(partition);
     if (error != null) {
-      throw WebConsoleException.unavailable(error);
+      throw ConsoleException.unavailable(error);
     }
     if (scan.records().isEmpty()) {
-      throw WebConsoleException.notFound(
+      throw ConsoleException.notFound(
           absent + "Compaction has removed it, or it is a transaction marker.");
     }
     return scan.records().get(0);
@@ -139,12 +138,12 @@ final class TopicMessageReader {
       TopicScanOptions options) {
     try {
       if (!scans.tryAcquire(MAX_WAIT_SECONDS, TimeUnit.SECONDS)) {
-        throw WebConsoleException.unavailable(
+        throw ConsoleException.unavailable(
             "The console is busy with other searches. Try again in a moment.");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw WebConsoleException.unavailable("The console is shutting down.");
+      throw ConsoleException.unavailable("The console is shutting down.");
     }
     try {
       return TopicScanResult.run(

@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -123,7 +123,7 @@ record TopicOffsets(
         .findAny()
         .orElseThrow(
             () ->
-                WebConsoleException.notFound(
+                ConsoleException.notFound(
                     "Topic "
                         + topic.name()
                         + " has no partition "

@@ -1,6 +1,6 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -21,7 +21,7 @@ import java.util.TreeMap;
  * @param sawAllPartitions false if the budget ran out before every partition was fetched
  */
 record TopicScanResult(
-    List<ScannedRecordOrUnreadableRange> records,
+    List<ScanEntry> records,
     List<PartitionOffsetRange> remaining,
     Map<Integer, String> errors,
     boolean sawAllPartitions) {
@@ -67,13 +67,13 @@ record TopicScanResult(
     List<PartitionMessageScanner> waiting =
         new ArrayList<>(scans.stream().filter(PartitionMessageScanner::needsFetch).toList());
 
-    List<ScannedRecordOrUnreadableRange> records = new ArrayList<>();
+    List<ScanEntry> records = new ArrayList<>();
     boolean advanced = false;
     int rounds = 0;
     while (records.size() < options.limit()) {
       if (!waiting.isEmpty() && !(advanced && (budget.isOutOfBytes() || budget.isOutOfTime()))) {
         if (!advanced && ++rounds > MAX_ROUNDS_WITHOUT_PROGRESS) {
-          throw WebConsoleException.unavailable(
+          throw ConsoleException.unavailable(
               "The broker returns no complete record batch. Check its log.");
         }
         advanced = fetchRound(source, waiting, budget, advanced);

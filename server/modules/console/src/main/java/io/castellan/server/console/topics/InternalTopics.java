@@ -1,6 +1,6 @@
 package io.castellan.server.console.topics;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.Set;
 
 /**
@@ -25,7 +25,7 @@ public final class InternalTopics {
    */
   static void reject(String topic, String attempt) {
     if (contains(topic)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "Cannot %s internal topic %s: the coordinators would lose the state that they store in it. If you intend that, use kafka-topics.sh."
               .formatted(attempt, topic));
     }

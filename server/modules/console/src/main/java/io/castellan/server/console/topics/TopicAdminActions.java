@@ -7,9 +7,9 @@ import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,7 +32,7 @@ final class TopicAdminActions {
     NewTopic {
       name = name.strip();
       if (name.length() > 249) {
-        throw WebConsoleException.badRequest("A topic name has at most 249 characters.");
+        throw ConsoleException.badRequest("A topic name has at most 249 characters.");
       }
     }
   }
@@ -40,7 +40,7 @@ final class TopicAdminActions {
   record PartitionCount(
       String topic, @OpenApiDescription("The new total number of partitions") int count) {}
 
-  static String create(WebConsoleSession session, NewTopic input) {
+  static String create(UserSession session, NewTopic input) {
     List<CreateTopics.Request.CreatableTopicConfig> configs = new ArrayList<>();
     input
         .configs()
@@ -67,7 +67,7 @@ final class TopicAdminActions {
     return "Created topic " + input.name() + ".";
   }
 
-  static String delete(WebConsoleSession session, TopicConsoleRoutes.TopicName input) {
+  static String delete(UserSession session, TopicRoutes.TopicName input) {
     InternalTopics.reject(input.topic(), "delete");
     // DeleteTopics v6 replaced the list of topic names with a list of topic names or ids.
     KafkaCall<?, DeleteTopics.Response> call =
@@ -89,7 +89,7 @@ final class TopicAdminActions {
     return "Deleted topic " + input.topic() + ".";
   }
 
-  static String addPartitions(WebConsoleSession session, PartitionCount input) {
+  static String addPartitions(UserSession session, PartitionCount input) {
     InternalTopics.reject(input.topic(), "add partitions to");
     CreatePartitions.Request request =
         new CreatePartitions.Request(

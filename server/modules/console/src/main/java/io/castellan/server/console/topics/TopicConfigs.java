@@ -1,7 +1,7 @@
 package io.castellan.server.console.topics;
 
 import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -26,16 +26,16 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
     }
   }
 
-  static TopicConfigs fetch(WebConsoleSession session, TopicConsoleRoutes.TopicName input) {
+  static TopicConfigs fetch(UserSession session, TopicRoutes.TopicName input) {
     return new TopicConfigs(ConfigResource.topic(input.topic()).describe(session.kafka()));
   }
 
-  static String set(WebConsoleSession session, Change input) {
+  static String set(UserSession session, Change input) {
     ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), input.valueOrEmpty());
     return "Set " + input.key() + " to " + input.valueOrEmpty() + ".";
   }
 
-  static String reset(WebConsoleSession session, Key input) {
+  static String reset(UserSession session, Key input) {
     ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), null);
     return "Reset " + input.key() + " to its default.";
   }

@@ -9,7 +9,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -57,7 +57,7 @@ public record TopicDetails(
       @Nullable Long endOffset,
       @Nullable Long sizeBytes) {}
 
-  static TopicDetails fetch(WebConsoleSession session, Selection input) {
+  static TopicDetails fetch(UserSession session, Selection input) {
     KafkaClusterClient kafka = session.kafka();
     Metadata.Response.Topic topic = kafka.topic(input.topic());
     Set<Integer> leaders = new TreeSet<>();

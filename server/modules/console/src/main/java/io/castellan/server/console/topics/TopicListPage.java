@@ -8,7 +8,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -60,7 +60,7 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
               "The size of one replica of each partition; needs Describe on the cluster")
           @Nullable Long sizeBytes) {}
 
-  static TopicListPage fetch(WebConsoleSession session, Search input) {
+  static TopicListPage fetch(UserSession session, Search input) {
     KafkaClusterClient kafka = session.kafka();
     Metadata.Response metadata = kafka.allMetadata();
     List<Integer> brokers =

@@ -3,7 +3,7 @@ package io.castellan.server.console.web;
 import gg.jte.ContentType;
 import gg.jte.TemplateEngine;
 import gg.jte.output.StringOutput;
-import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
+import io.castellan.server.console.client.ClusterConnectionConfig;
 import java.util.HashMap;
 import java.util.Map;
 
@@ -18,26 +18,26 @@ final class HtmlTemplateRenderer {
   private final TemplateEngine engine =
       TemplateEngine.createPrecompiled(
           null, ContentType.Html, HtmlTemplateRenderer.class.getClassLoader(), TEMPLATE_PACKAGE);
-  private final WebConsoleClusterConnectionSettings cluster;
-  private final WebConsoleCookies cookies;
+  private final ClusterConnectionConfig cluster;
+  private final Cookies cookies;
 
-  HtmlTemplateRenderer(WebConsoleClusterConnectionSettings cluster, WebConsoleCookies cookies) {
+  HtmlTemplateRenderer(ClusterConnectionConfig cluster, Cookies cookies) {
     this.cluster = cluster;
     this.cookies = cookies;
   }
 
-  WebConsoleHttpResponse render(
-      WebConsoleRequest request,
-      WebConsoleSession session,
+  WebResponse render(
+      WebRequest request,
+      UserSession session,
       int status,
       String template,
       Map<String, Object> values) {
     String notice = request.isFromHtmx() ? null : cookies.notice(request);
     Map<String, Object> parameters = new HashMap<>(values);
-    parameters.put("page", new WebConsoleTemplateContext(cluster, request, session, notice));
+    parameters.put("page", new TemplateContext(cluster, request, session, notice));
     StringOutput output = new StringOutput();
     engine.render(template, parameters, output);
-    WebConsoleHttpResponse response = WebConsoleHttpResponse.html(status, output.toString());
+    WebResponse response = WebResponse.html(status, output.toString());
     return notice == null ? response : response.cookie(cookies.clearNotice(request));
   }
 }

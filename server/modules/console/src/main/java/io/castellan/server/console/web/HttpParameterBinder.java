@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
@@ -45,12 +45,12 @@ final class HttpParameterBinder {
    * @param fields the path variables, query parameters and form fields; they take precedence over
    *     the JSON body
    * @param json the JSON body, or empty
-   * @throws WebConsoleException naming the parameter that is missing or invalid
+   * @throws ConsoleException naming the parameter that is missing or invalid
    */
   static <I extends Record> I bind(Class<I> type, Map<String, List<String>> fields, String json) {
     JsonNode body = json.isBlank() ? NODES.objectNode() : parse("The body", json);
     if (!(body instanceof ObjectNode values)) {
-      throw WebConsoleException.badRequest("The body must be a JSON object.");
+      throw ConsoleException.badRequest("The body must be a JSON object.");
     }
     for (RecordComponent component : type.getRecordComponents()) {
       List<String> texts = new ArrayList<>(fields.getOrDefault(component.getName(), List.of()));
@@ -72,7 +72,7 @@ final class HttpParameterBinder {
         Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
     for (String parameter : parameters) {
       if (!names.contains(parameter)) {
-        throw WebConsoleException.badRequest(
+        throw ConsoleException.badRequest(
             prefix + parameter + " is not a known field. The fields are " + names + ".");
       }
     }
@@ -117,7 +117,7 @@ final class HttpParameterBinder {
       if (equals > 0) {
         map.put(line.substring(0, equals).strip(), line.substring(equals + 1).strip());
       } else if (!line.isBlank()) {
-        throw WebConsoleException.badRequest(
+        throw ConsoleException.badRequest(
             "Line " + (i + 1) + " of " + name + " is not in the format key=value.");
       }
     }
@@ -126,9 +126,9 @@ final class HttpParameterBinder {
 
   private static JsonNode parse(String subject, String json) {
     try {
-      return WebConsoleJsonMapper.MAPPER.readTree(json);
+      return ApiJson.MAPPER.readTree(json);
     } catch (JsonProcessingException e) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           subject
               + " is not valid JSON, or is too large"
               + (e.getLocation() == null
@@ -178,7 +178,7 @@ final class HttpParameterBinder {
       if (values.hasNonNull(name)) {
         arguments[i] = convert(prefix + name, component.getGenericType(), values.get(name));
       } else if (isRequired(component)) {
-        throw WebConsoleException.badRequest(prefix + name + " is required.");
+        throw ConsoleException.badRequest(prefix + name + " is required.");
       } else {
         arguments[i] = DEFAULTS.get(types[i]);
       }
@@ -189,7 +189,7 @@ final class HttpParameterBinder {
       return constructor.newInstance(arguments);
     } catch (ReflectiveOperationException e) {
       // A record's constructor may reject a value.
-      throw e.getCause() instanceof WebConsoleException rejection
+      throw e.getCause() instanceof ConsoleException rejection
           ? rejection
           : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
     }
@@ -239,7 +239,7 @@ final class HttpParameterBinder {
 
   private static void require(boolean valid, String name, String expectation) {
     if (!valid) {
-      throw WebConsoleException.badRequest(name + " must be " + expectation + ".");
+      throw ConsoleException.badRequest(name + " must be " + expectation + ".");
     }
   }
 

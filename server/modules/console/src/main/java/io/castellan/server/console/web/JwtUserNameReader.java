@@ -43,8 +43,7 @@ final class JwtUserNameReader {
     String[] parts = token.split("\\.", -1);
     try {
       JsonNode claims =
-          WebConsoleJsonMapper.MAPPER.readTree(
-              Base64.getUrlDecoder().decode(parts.length < 2 ? "" : parts[1]));
+          ApiJson.MAPPER.readTree(Base64.getUrlDecoder().decode(parts.length < 2 ? "" : parts[1]));
       return claims.isObject() ? claims : MissingNode.getInstance();
     } catch (IOException | IllegalArgumentException notJwt) {
       return MissingNode.getInstance();

@@ -15,13 +15,13 @@ final class OpenApiDocument {
 
   private OpenApiDocument() {}
 
-  static String of(WebConsoleRouter routes, String pathPrefix) {
-    ObjectNode root = WebConsoleJsonMapper.MAPPER.createObjectNode().put("openapi", "3.1.0");
+  static String of(Router routes, String pathPrefix) {
+    ObjectNode root = ApiJson.MAPPER.createObjectNode().put("openapi", "3.1.0");
     root.putObject("info")
         .put("title", "Castellan console API")
         .put("version", "1")
         .put("description", ("The API of Castellan " + CastellanVersion.TEXT).strip());
-    root.putArray("servers").addObject().put("url", pathPrefix + WebConsoleRequest.API_PREFIX);
+    root.putArray("servers").addObject().put("url", pathPrefix + WebRequest.API_PREFIX);
     ObjectNode schemes = root.putObject("components").putObject("securitySchemes");
     ArrayNode security = root.putArray("security");
     // In OpenAPI, an empty security requirement makes authentication optional. A cluster without
@@ -32,7 +32,7 @@ final class OpenApiDocument {
       security.addObject().putArray(scheme);
     }
     ObjectNode paths = root.putObject("paths");
-    for (WebConsoleHttpRoute<?> route : routes.all()) {
+    for (Route<?> route : routes.all()) {
       if (route.isInApi()) {
         describe(
             route,
@@ -44,12 +44,12 @@ final class OpenApiDocument {
     return root.toPrettyString();
   }
 
-  private static void describe(WebConsoleHttpRoute<?> route, ObjectNode operation) {
+  private static void describe(Route<?> route, ObjectNode operation) {
     operation.put("summary", route.summary());
-    JavaType input = WebConsoleJsonMapper.MAPPER.constructType(route.inputType());
+    JavaType input = ApiJson.MAPPER.constructType(route.inputType());
     boolean hasBody = route.method().equals("POST") || route.method().equals("PUT");
     ArrayNode parameters = operation.putArray("parameters");
-    ObjectNode body = WebConsoleJsonMapper.MAPPER.createObjectNode().put("type", "object");
+    ObjectNode body = ApiJson.MAPPER.createObjectNode().put("type", "object");
     for (RecordComponent component : route.inputType().getRecordComponents()) {
       boolean inPath = route.hasPathVariable(component.getName());
       if (hasBody && !inPath) {
@@ -69,9 +69,9 @@ final class OpenApiDocument {
 
     ObjectNode responses = operation.putObject("responses");
     Class<?> output =
-        route instanceof ReadOnlyConsoleRoute<?, ?> query
+        route instanceof QueryRoute<?, ?> query
             ? query.outputType()
-            : WebConsoleRequestDispatcher.ActionResult.class;
+            : RequestDispatcher.ActionResult.class;
     if (output == FileDownloadResponse.class) {
       responses.putObject("200").put("description", "A file");
     } else {
@@ -79,7 +79,7 @@ final class OpenApiDocument {
     }
     setJsonContent(
         responses.putObject("default").put("description", "A failure"),
-        schema(WebConsoleRequestDispatcher.ErrorResult.class));
+        schema(RequestDispatcher.ErrorResult.class));
   }
 
   private static void setJsonContent(ObjectNode message, ObjectNode schema) {
@@ -105,7 +105,7 @@ final class OpenApiDocument {
   private static ObjectNode schema(JavaType owner, RecordComponent component) {
     ObjectNode schema =
         schema(
-            WebConsoleJsonMapper.MAPPER
+            ApiJson.MAPPER
                 .getTypeFactory()
                 .resolveMemberType(component.getGenericType(), owner.getBindings()));
     OpenApiDescription description = component.getAnnotation(OpenApiDescription.class);
@@ -113,11 +113,11 @@ final class OpenApiDocument {
   }
 
   private static ObjectNode schema(Class<?> type) {
-    return schema(WebConsoleJsonMapper.MAPPER.constructType(type));
+    return schema(ApiJson.MAPPER.constructType(type));
   }
 
   private static ObjectNode schema(JavaType type) {
-    ObjectNode schema = WebConsoleJsonMapper.MAPPER.createObjectNode();
+    ObjectNode schema = ApiJson.MAPPER.createObjectNode();
     Class<?> raw = type.getRawClass();
     if (type.isCollectionLikeType() || type.isArrayType()) {
       schema.put("type", "array").set("items", schema(type.getContentType()));

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
@@ -45,9 +45,9 @@ final class PathPrefix {
   }
 
   /** Refuses a request with an invalid prefix, because none of its page's links would work. */
-  static void check(WebConsoleRequest request) {
+  static void check(WebRequest request) {
     if (parse(request.http().header(HEADER)) == null) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           HEADER
               + " must be a path such as /kafka, of at most "
               + MAX_LENGTH

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.netty.util.NetUtil;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -18,10 +18,10 @@ final class RequestOriginCheck {
   }
 
   /** Checks the Host and Origin headers of any request. */
-  void checkHeaders(WebConsoleRequest request) {
+  void checkHeaders(WebRequest request) {
     String host = request.http().header("Host");
     if (host != null && !isAllowedHost(host)) {
-      throw WebConsoleException.forbidden(
+      throw ConsoleException.forbidden(
           "The console does not serve the host name in this address. Add the name to"
               + " castellan.console.allowed.hosts, or use the IP address.");
     }
@@ -36,7 +36,7 @@ final class RequestOriginCheck {
     boolean followsLink =
         request.isRead() && "document".equals(request.http().header("Sec-Fetch-Dest"));
     if (foreignOrigin || (foreignSite && !followsLink)) {
-      throw WebConsoleException.forbidden(
+      throw ConsoleException.forbidden(
           "The request came from another site. If a proxy is in front of the console, it must pass"
               + " on the Host header.");
     }
@@ -59,10 +59,10 @@ final class RequestOriginCheck {
    * session's CSRF token. An API request must have a JSON body or use DELETE, because browsers send
    * such requests to another site only after a CORS preflight.
    */
-  static void checkAction(WebConsoleRequest request, String csrfToken) {
+  static void checkAction(WebRequest request, String csrfToken) {
     if (request.isApi()) {
       if (!request.isJson() && !request.method().equals("DELETE")) {
-        throw new WebConsoleException(415, "Send the request with Content-Type: application/json.");
+        throw new ConsoleException(415, "Send the request with Content-Type: application/json.");
       }
       return;
     }
@@ -70,7 +70,7 @@ final class RequestOriginCheck {
     if (token == null
         || !MessageDigest.isEqual(
             token.getBytes(StandardCharsets.UTF_8), csrfToken.getBytes(StandardCharsets.UTF_8))) {
-      throw WebConsoleException.forbidden("This form has expired. Reload the page and try again.");
+      throw ConsoleException.forbidden("This form has expired. Reload the page and try again.");
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -30,20 +30,19 @@ final class StaticAssets {
 
   private StaticAssets() {}
 
-  static WebConsoleHttpResponse serve(WebConsoleRequest request) {
+  static WebResponse serve(WebRequest request) {
     String name = request.rawPath().substring(PREFIX.length());
     String contentType = CONTENT_TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     byte[] content =
         contentType != null && name.matches("[\\w.-]+") ? read(resourceName(name)) : null;
     if (contentType == null || content == null) {
-      throw WebConsoleException.notFound("There is no such file.");
+      throw ConsoleException.notFound("There is no such file.");
     }
     CRC32 checksum = new CRC32();
     checksum.update(content);
     String etag = "\"" + Long.toHexString(checksum.getValue()) + "\"";
     boolean cached = etag.equals(request.http().header("If-None-Match"));
-    return new WebConsoleHttpResponse(
-            cached ? 304 : 200, contentType, cached ? new byte[0] : content)
+    return new WebResponse(cached ? 304 : 200, contentType, cached ? new byte[0] : content)
         .header("ETag", etag)
         .header("Cache-Control", "no-cache");
   }

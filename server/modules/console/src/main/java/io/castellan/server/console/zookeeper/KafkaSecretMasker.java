@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -102,7 +102,7 @@ final class KafkaSecretMasker {
    */
   static void requireUnmasked(String path, byte[] data) {
     if (mayHoldSecrets(path) && new String(data, StandardCharsets.UTF_8).contains(MASK)) {
-      throw WebConsoleException.badRequest(
+      throw ConsoleException.badRequest(
           "The data contains "
               + MASK
               + ", which would overwrite a secret. Change credentials and"

@@ -1,12 +1,12 @@
 package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.config.HostPort;
+import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.EnsembleMember;
 import io.castellan.server.console.client.FourLetterWordClient.Response;
 import io.castellan.server.console.client.LocalZooKeeper;
-import io.castellan.server.console.client.WebConsoleClusterConnectionSettings;
 import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.web.WebConsoleSession;
+import io.castellan.server.console.web.UserSession;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -37,7 +37,7 @@ final class ServerInspector {
   private final List<EnsembleMember> members;
 
   /** Fails unless the user may see ZooKeeper. */
-  ServerInspector(WebConsoleSession session, WebConsoleClusterConnectionSettings cluster) {
+  ServerInspector(UserSession session, ClusterConnectionConfig cluster) {
     local = new LocalZooKeeper(cluster.servers());
     if (cluster.isController()) {
       session.requireZooKeeperAccess();

@@ -3,8 +3,8 @@ package io.castellan.server.console.zookeeper;
 import io.castellan.server.console.client.ZnodePaths;
 import io.castellan.server.console.client.ZnodeSubtreeDeleter;
 import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.console.common.WebConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.data.Acl;
@@ -68,7 +68,7 @@ final class ZnodeAdminActions {
       @OpenApiDescription("Deletes the descendants too") boolean recursive) {
     Deletion {
       if (RESERVED_PATHS.contains(ZnodePaths.validate(path))) {
-        throw WebConsoleException.badRequest(path + " belongs to ZooKeeper and cannot be deleted.");
+        throw ConsoleException.badRequest(path + " belongs to ZooKeeper and cannot be deleted.");
       }
     }
   }

@@ -2,8 +2,8 @@ package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.console.client.ZnodePaths;
 import io.castellan.server.console.client.ZooKeeperClient;
-import io.castellan.server.console.common.WebConsoleException;
-import io.castellan.server.console.common.WebConsoleUrlBuilder;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.UrlBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,7 @@ public record ZnodePage(
     try {
       ZnodeDetails znode = ZnodeDetails.fetch(zooKeeper, selection);
       return new ZnodePage(path, zooKeeper.principal(), kafka.contains(path), znode, null, false);
-    } catch (WebConsoleException e) {
+    } catch (ConsoleException e) {
       if (e.status() != 403 && e.status() != 404) {
         throw e;
       }
@@ -43,7 +43,7 @@ public record ZnodePage(
 
   /** Returns the URL of a znode's page. */
   public static String url(String path) {
-    return WebConsoleUrlBuilder.withParameter("/zookeeper", "path", path.equals("/") ? null : path);
+    return UrlBuilder.withParameter("/zookeeper", "path", path.equals("/") ? null : path);
   }
 
   /**

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Broker;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
 import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -97,9 +97,9 @@ class ReassignmentPlannerTest {
   void drainIsRefusedIfTooFewBrokersRemain() {
     var assignment = Map.of(new PartitionId("orders", 0), List.of(0, 1, 2));
 
-    WebConsoleException refusal =
+    ConsoleException refusal =
         assertThrows(
-            WebConsoleException.class, () -> ReassignmentPlanner.drain(brokers(2, 0), assignment));
+            ConsoleException.class, () -> ReassignmentPlanner.drain(brokers(2, 0), assignment));
 
     assertEquals(
         "Topic orders has replication factor 3, but the drain would leave 2 brokers. Add a broker"

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
-import io.castellan.server.console.WebConsoleHttpServer;
+import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import java.io.IOException;
@@ -64,7 +64,7 @@ class StateUsageProbeTest {
               Map.of(ConsoleConfig.LISTENER, "127.0.0.1:0"),
               List.of(),
               WebConsoleZkConnectionConfig.parse("127.0.0.1:" + zooKeeper.getLocalPort()));
-      try (var console = WebConsoleHttpServer.start(config, LocalServerStatusProvider.NONE)) {
+      try (var console = ConsoleServer.start(config, LocalServerStatusProvider.NONE)) {
         return new WebConsoleTestClient(console.address().getPort()).api("/overview");
       }
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
@@ -71,23 +71,20 @@ class RecordAndCursorFormattingTest {
     Map<Integer, Long> positions = new HashMap<>();
     IntStream.range(0, 10_000)
         .forEach(partition -> positions.put(partition, 1_000_000L + partition));
-    MessageBrowserCursorSerde codec = new MessageBrowserCursorSerde();
+    CursorCodec codec = new CursorCodec();
 
     String cursor = codec.encode(positions);
 
     assertTrue(cursor.length() < 100);
     assertEquals(positions, codec.decode(cursor));
     assertEquals(
-        410,
-        assertThrows(
-                WebConsoleException.class, () -> new MessageBrowserCursorSerde().decode(cursor))
-            .status());
+        410, assertThrows(ConsoleException.class, () -> new CursorCodec().decode(cursor)).status());
   }
 
   private static RecordFieldDisplayText content(byte[] bytes, int maxBytes) {
     return Objects.requireNonNull(
         RecordFieldDisplayText.of(
-            ScannedRecordOrUnreadableRange.Field.copyOf(Unpooled.wrappedBuffer(bytes), maxBytes),
+            ScanEntry.Field.copyOf(Unpooled.wrappedBuffer(bytes), maxBytes),
             KeyValueDisplayFormat.AUTO));
   }
 }

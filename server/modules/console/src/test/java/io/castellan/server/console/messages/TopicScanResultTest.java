@@ -54,8 +54,7 @@ class TopicScanResultTest {
       for (int limit : List.of(1, 7, 500)) {
         for (long nanosPerCall : List.of(0L, 2_000_000_000L)) {
           Map<Integer, List<Long>> read = new TreeMap<>();
-          for (ScannedRecordOrUnreadableRange record :
-              readAll(options(newestFirst, limit), nanosPerCall)) {
+          for (ScanEntry record : readAll(options(newestFirst, limit), nanosPerCall)) {
             List<Long> offsets = read.computeIfAbsent(record.partition(), p -> new ArrayList<>());
             offsets.add(newestFirst ? 0 : offsets.size(), record.offset());
           }
@@ -109,7 +108,7 @@ class TopicScanResultTest {
       }
     }
 
-    List<ScannedRecordOrUnreadableRange> forward = readAll(options(false, 2), 0);
+    List<ScanEntry> forward = readAll(options(false, 2), 0);
     assertEquals(LongStream.range(0, 18).boxed().toList(), offsets(forward));
     assertTrue(forward.stream().allMatch(record -> record.problem() == null));
     assertNull(DisplayedRecord.of(forward.get(0), KeyValueDisplayFormat.AUTO).timestamp());
@@ -127,15 +126,13 @@ class TopicScanResultTest {
     append(0, batch(3, 100, new byte[1 << 20], Compression.ZSTD));
     append(0, batch(103, 1, new byte[] {'x'}, Compression.NONE));
 
-    List<ScannedRecordOrUnreadableRange> found =
+    List<ScanEntry> found =
         readAll(
             new TopicScanOptions(false, new RecordSubstringFilter(null, "X", null), false, 50, 64),
             0);
 
     assertEquals(List.of(0L, 2L, 67L, 103L), offsets(found));
-    assertEquals(
-        List.of(1L, 2L, 102L, 103L),
-        found.stream().map(ScannedRecordOrUnreadableRange::lastOffset).toList());
+    assertEquals(List.of(1L, 2L, 102L, 103L), found.stream().map(ScanEntry::lastOffset).toList());
     assertEquals(
         List.of(true, true, true, false), found.stream().map(r -> r.problem() != null).toList());
   }
@@ -191,15 +188,13 @@ class TopicScanResultTest {
       byte[] key = new byte[length];
       random.nextBytes(key);
       assertEquals(
-          Utils.toPositive(Utils.murmur2(key)) % 997,
-          WebConsoleRecordProducer.partitionOf(key, 997));
+          Utils.toPositive(Utils.murmur2(key)) % 997, RecordProducer.partitionOf(key, 997));
     }
   }
 
-  private List<ScannedRecordOrUnreadableRange> readAll(
-      TopicScanOptions options, long nanosPerCall) {
+  private List<ScanEntry> readAll(TopicScanOptions options, long nanosPerCall) {
     AtomicLong clock = new AtomicLong();
-    List<ScannedRecordOrUnreadableRange> records = new ArrayList<>();
+    List<ScanEntry> records = new ArrayList<>();
     List<PartitionOffsetRange> ranges = wholeLogs();
     TopicScanResult scan;
     do {
@@ -275,7 +270,7 @@ class TopicScanResultTest {
     return new TopicScanOptions(newestFirst, RecordSubstringFilter.ALL, false, limit, 64);
   }
 
-  private static List<Long> offsets(List<ScannedRecordOrUnreadableRange> records) {
-    return records.stream().map(ScannedRecordOrUnreadableRange::offset).toList();
+  private static List<Long> offsets(List<ScanEntry> records) {
+    return records.stream().map(ScanEntry::offset).toList();
   }
 }

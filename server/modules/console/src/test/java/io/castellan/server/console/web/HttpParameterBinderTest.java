@@ -3,7 +3,7 @@ package io.castellan.server.console.web;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.castellan.server.console.common.WebConsoleException;
+import io.castellan.server.console.common.ConsoleException;
 import java.time.DayOfWeek;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ class HttpParameterBinderTest {
       List<Range> ranges) {
     Parameters {
       if (name.equals("reserved")) {
-        throw WebConsoleException.badRequest("The name is reserved.");
+        throw ConsoleException.badRequest("The name is reserved.");
       }
     }
   }
@@ -88,7 +88,7 @@ class HttpParameterBinderTest {
   }
 
   private static void assertRejected(String message, String json) {
-    WebConsoleException failure = assertThrows(WebConsoleException.class, () -> bindJson(json));
+    ConsoleException failure = assertThrows(ConsoleException.class, () -> bindJson(json));
     assertEquals(400, failure.status());
     assertEquals(message, failure.getMessage());
   }

@@ -1,0 +1,98 @@
+package io.castellan.server.console;
+
+import io.castellan.server.console.access.AccessRoutes;
+import io.castellan.server.console.alerts.AlertMonitor;
+import io.castellan.server.console.brokers.BrokerRoutes;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.client.KafkaHostAclChecker;
+import io.castellan.server.console.groups.GroupRoutes;
+import io.castellan.server.console.history.ClusterMetricHistory;
+import io.castellan.server.console.history.HistoryRoutes;
+import io.castellan.server.console.messages.MessageRoutes;
+import io.castellan.server.console.overview.OverviewRoutes;
+import io.castellan.server.console.topics.TopicRoutes;
+import io.castellan.server.console.web.Authenticator;
+import io.castellan.server.console.web.RequestDispatcher;
+import io.castellan.server.console.web.Router;
+import io.castellan.server.console.zookeeper.ZooKeeperRoutes;
+import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The web console application. Its pages and API routes are created on the first HTTP request, so
+ * an unused console costs no startup time and little memory. Only metrics sampling and alert
+ * monitoring start immediately. Thread-safe.
+ */
+final class ConsoleApplication implements AutoCloseable {
+  private final ClusterConnectionConfig cluster;
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final ClusterMetricHistory history;
+  private final @Nullable AlertMonitor alerts;
+  private @Nullable RequestDispatcher dispatcher;
+
+  ConsoleApplication(ClusterConnectionConfig cluster) {
+    this.cluster = cluster;
+    history = ClusterMetricHistory.start(cluster);
+    alerts =
+        cluster.config().alerts().webhook() == null
+            ? null
+            : resources.add(AlertMonitor.start(cluster, history));
+    // Resources close in reverse order. The metric history must close before the alert monitor,
+    // because the monitor runs on the history's sampling thread.
+    resources.add(history);
+  }
+
+  /**
+   * Returns the HTTP request dispatcher of the console listener on the given port, creating it on
+   * first use.
+   */
+  synchronized RequestDispatcher dispatcher(int port) {
+    if (dispatcher == null) {
+      KafkaHostAclChecker hostAclGuard = resources.add(new KafkaHostAclChecker(cluster));
+      dispatcher = new RequestDispatcher(cluster, port, router(), authenticator(), hostAclGuard);
+      history.onConsoleOpened();
+    }
+    return dispatcher;
+  }
+
+  /** The overview and its charts come first, because most visits start there. */
+  private Router router() {
+    return new Router(
+        List.of(
+            routes -> OverviewRoutes.addTo(routes, cluster, history, alerts),
+            routes -> HistoryRoutes.addTo(routes, history),
+            TopicRoutes::addTo,
+            routes -> MessageRoutes.addTo(routes, cluster),
+            routes -> GroupRoutes.addTo(routes, cluster),
+            routes -> BrokerRoutes.addTo(routes, cluster),
+            routes -> ZooKeeperRoutes.addTo(routes, cluster),
+            routes -> AccessRoutes.addTo(routes, cluster)));
+  }
+
+  private Authenticator authenticator() {
+    Authenticator authenticator;
+    try {
+      authenticator =
+          resources.add(new Authenticator(cluster.config().kafka(), cluster.kafkaClients()));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    BoundedWorkerPool cleaner = resources.add(new BoundedWorkerPool("console-sessions", 1, 1));
+    cluster
+        .transport()
+        .eventLoops()
+        .scheduleAtFixedRate(
+            () -> cleaner.tryExecute(authenticator::removeExpiredSessions), 5, 5, TimeUnit.MINUTES);
+    return authenticator;
+  }
+
+  @Override
+  public synchronized void close() {
+    resources.close();
+  }
+}

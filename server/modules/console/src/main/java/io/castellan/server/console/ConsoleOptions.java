@@ -1,0 +1,112 @@
+package io.castellan.server.console;
+
+import io.castellan.server.cli.CommandLineParser;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * The command line of {@code castellan console}. The options are methods so that they apply in the
+ * order given: {@code --override} can set the same keys as the others.
+ */
+@Command(
+    name = "castellan console",
+    customSynopsis =
+        "castellan console [--bootstrap-server HOST:PORT,…] [--zookeeper HOST:PORT,…[/CHROOT]] [OPTION]…",
+    description =
+        "Runs the web console alone, for a Castellan or Apache cluster, until SIGTERM or Ctrl-C.",
+    footer = {
+      "At least one of --bootstrap-server and --zookeeper is required.%n",
+      "Exit codes: 1 failure, 2 invalid arguments, 143 after SIGTERM."
+    })
+public final class ConsoleOptions {
+  private final Map<String, String> entries =
+      new TreeMap<>(Map.of(ConsoleConfig.LISTENER, "127.0.0.1:8048"));
+  private final List<HostPort> brokers = new ArrayList<>();
+  private @Nullable WebConsoleZkConnectionConfig zooKeeper;
+
+  private ConsoleOptions() {}
+
+  /** Returns the text of {@code --help}. */
+  public static String usage() {
+    return CommandLineParser.usage(new ConsoleOptions());
+  }
+
+  /**
+   * Parses the arguments into a console config.
+   *
+   * @throws ConfigException naming the invalid argument
+   */
+  public static ConsoleConfig parse(List<String> arguments) {
+    var options = new ConsoleOptions();
+    CommandLineParser.parse(options, arguments);
+    if (options.brokers.isEmpty() && options.zooKeeper == null) {
+      throw new ConfigException("no cluster given. Pass --bootstrap-server, --zookeeper, or both");
+    }
+    return ConsoleConfig.standalone(options.entries, options.brokers, options.zooKeeper);
+  }
+
+  @Option(
+      names = "--bootstrap-server",
+      order = 1,
+      paramLabel = "HOST:PORT",
+      description = "One or more brokers, Castellan or Apache Kafka 2.4 or later")
+  void addBrokers(String list) {
+    brokers.addAll(CommandLineParser.brokers(list));
+  }
+
+  @Option(
+      names = "--zookeeper",
+      order = 2,
+      paramLabel = "HOST:PORT",
+      description =
+          "One or more ZooKeeper servers, with the chroot of Kafka's znodes if there is one")
+  void setZooKeeper(String connect) {
+    zooKeeper = WebConsoleZkConnectionConfig.parse(connect);
+  }
+
+  @Option(
+      names = "--listener",
+      order = 3,
+      paramLabel = "HOST:PORT",
+      description = "The address to serve (default: 127.0.0.1:8048)")
+  void setListener(String address) {
+    entries.put(ConsoleConfig.LISTENER, address);
+  }
+
+  @Option(
+      names = "--command-config",
+      order = 4,
+      paramLabel = "FILE",
+      description =
+          "Client properties, as for Apache Kafka's tools: security.protocol, ssl.* and sasl.*")
+  void setCommandConfig(String file) {
+    entries.put(ConsoleConfig.PREFIX + "command.config", file);
+  }
+
+  @Option(names = "--read-only", order = 5, arity = "0", description = "Refuse every change")
+  void setReadOnly(boolean readOnly) {
+    entries.put(ConsoleConfig.PREFIX + "read.only", String.valueOf(readOnly));
+  }
+
+  @Option(
+      names = "--override",
+      order = 6,
+      paramLabel = "key=value",
+      description = "Set any castellan.console.* key (repeatable)")
+  void addOverride(String override) {
+    String[] pair = override.split("=", 2);
+    if (pair.length != 2) {
+      throw new ConfigException("--override: " + override + " is not in the format key=value");
+    }
+    entries.put(pair[0].strip(), pair[1]);
+  }
+}

@@ -1,0 +1,221 @@
+package io.castellan.server.console;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.server.http.BufferedHttpBody;
+import io.castellan.server.http.HttpListener;
+import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.server.metrics.prometheus.PrometheusScrapeBody;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.tls.ListenerTlsMode;
+import io.castellan.server.tls.TlsContext;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Semaphore;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The HTTP listener of the web console, its API, {@code /metrics} and the health checks.
+ *
+ * <p>It has its own event loop and worker threads, so it never delays the clients of the servers.
+ * Health checks are handled on the event loop and scrapes on their own thread, so both still work
+ * when all workers are waiting for a broker.
+ */
+public final class ConsoleServer implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(ConsoleServer.class);
+
+  private static final String TEXT = "text/plain; charset=utf-8";
+  private static final long IDLE_TIMEOUT_MS = 60_000;
+  private static final int WORKER_THREADS = 6;
+  private static final int MAX_WAITING_REQUESTS = 64;
+
+  /**
+   * Limits console connections, to leave file descriptors for the broker and ZooKeeper in this
+   * process.
+   */
+  private static final int MAX_CONNECTIONS = 512;
+
+  /**
+   * The maximum size of an HTTP request body. It fits a znode or record of 1 MiB even if URL
+   * encoding triples its size.
+   */
+  private static final int MAX_BODY_BYTES = 4 << 20;
+
+  private final ConsoleConfig config;
+  private final LocalServerStatusProvider servers;
+  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
+  private final NettyTransport transport;
+  private final ConsoleApplication application;
+  private final BoundedWorkerPool workers;
+  private final BoundedWorkerPool scrapeWorker;
+
+  /**
+   * The bound HTTP listener. It is a future because a request can arrive before the bind call has
+   * returned.
+   */
+  private final CompletableFuture<HttpListener> listener = new CompletableFuture<>();
+
+  private ConsoleServer(ConsoleConfig config, LocalServerStatusProvider servers) {
+    this.config = config;
+    this.servers = servers;
+    transport = resources.add(NettyTransport.open("console-io", 1));
+    application =
+        resources.add(
+            new ConsoleApplication(new ClusterConnectionConfig(config, servers, transport)));
+    workers =
+        resources.add(
+            new BoundedWorkerPool("console-worker", WORKER_THREADS, MAX_WAITING_REQUESTS));
+    scrapeWorker = resources.add(new BoundedWorkerPool("console-metrics", 1, MAX_WAITING_REQUESTS));
+  }
+
+  /**
+   * Starts listening.
+   *
+   * @throws ConfigException if the key store cannot be loaded
+   * @throws IOException naming the address, if it cannot be bound
+   */
+  public static ConsoleServer start(ConsoleConfig config, LocalServerStatusProvider servers)
+      throws IOException {
+    ListenerTlsMode tls =
+        config.tls() == null
+            ? null
+            : new ListenerTlsMode(TlsContext.openServer(config.tls()), false);
+    ConsoleServer server = new ConsoleServer(config, servers);
+    try {
+      server.listener.complete(
+          server.resources.add(
+              HttpListener.bind(
+                  server.transport,
+                  config.address(),
+                  IDLE_TIMEOUT_MS,
+                  MAX_CONNECTIONS,
+                  tls,
+                  server::handle)));
+    } catch (IOException | RuntimeException e) {
+      server.close();
+      throw e;
+    }
+    server.warnIfExposed();
+    return server;
+  }
+
+  private void warnIfExposed() {
+    if (config.isOpenToNetworkWithoutLogin()) {
+      log.warn(
+          "The console is open to the network without a login, so anyone who reaches it can {}"
+              + " url={}",
+          config.isReadOnly() ? "read all data" : "read, change and delete all data",
+          url());
+    } else if (config.requiresLogin()
+        && config.tls() == null
+        && !address().getAddress().isLoopbackAddress()) {
+      log.warn(
+          "Console passwords cross the network unencrypted. Set"
+              + " castellan.console.ssl.keystore.location, or use a proxy that terminates TLS"
+              + " url={}",
+          url());
+    }
+  }
+
+  /** Returns the bound address. */
+  public InetSocketAddress address() {
+    return listener.join().address();
+  }
+
+  /** Returns the URL at which a browser on this machine opens the console. */
+  public String url() {
+    InetSocketAddress configured = config.address();
+    String host =
+        configured.getAddress().isAnyLocalAddress() ? "localhost" : configured.getHostString();
+    return (config.tls() == null ? "http://" : "https://")
+        + new HostPort(host, address().getPort())
+        + "/";
+  }
+
+  private void handle(HttpRequestAndResponder request) {
+    boolean isRead = request.method().equals("GET") || request.method().equals("HEAD");
+    switch (isRead ? request.path() : "") {
+      case "/health/live" -> request.respond(200, TEXT, "live\n");
+      case "/health/ready" -> {
+        String reason = servers.reasonNotReady();
+        request.respond(
+            reason == null ? 200 : 503,
+            TEXT,
+            reason == null ? "ready\n" : "not ready: " + reason + "\n");
+      }
+      case "/health/in-sync" -> {
+        String reason = servers.reasonNotInSync();
+        request.respond(
+            reason == null ? 200 : 503,
+            TEXT,
+            reason == null ? "in sync\n" : "not in sync: " + reason + "\n");
+      }
+      case "/metrics" -> submit(scrapeWorker, request, () -> scrapeIfAllowed(request));
+      default -> {
+        if (config.isUiEnabled()) {
+          BufferedHttpBody.receive(
+              request,
+              MAX_BODY_BYTES,
+              bodyBudget,
+              body -> submit(workers, request, () -> dispatch(request, body)));
+        } else {
+          request.respond(
+              404,
+              TEXT,
+              "Only /metrics, /health/live, /health/ready and /health/in-sync are served.\n");
+        }
+      }
+    }
+  }
+
+  /** Skips a request whose client has disconnected while it waited for a worker. */
+  private void dispatch(HttpRequestAndResponder request, BufferedHttpBody body) {
+    byte[] bytes = body.bytes();
+    if (bytes != null) {
+      application.dispatcher(address().getPort()).handle(request, bytes);
+    }
+  }
+
+  private void scrapeIfAllowed(HttpRequestAndResponder request) {
+    if (config.hasPublicMetrics()) {
+      scrape(request);
+    } else {
+      application.dispatcher(address().getPort()).ifMayDescribeCluster(request, this::scrape);
+    }
+  }
+
+  private void scrape(HttpRequestAndResponder request) {
+    PrometheusScrapeBody body = PrometheusExposition.scrape(servers.metrics());
+    request.respondInChunks(PrometheusExposition.CONTENT_TYPE, body.chunks());
+  }
+
+  private static void submit(
+      BoundedWorkerPool pool, HttpRequestAndResponder request, Runnable responder) {
+    Runnable guarded =
+        () -> {
+          try {
+            responder.run();
+          } catch (RuntimeException | LinkageError | StackOverflowError e) {
+            log.error("Failed to handle a console request path={}", request.path(), e);
+            request.respond(500, TEXT, "The console failed. The server's log has the details.\n");
+          }
+        };
+    if (!pool.tryExecute(guarded)) {
+      request.respond(503, TEXT, "The console is busy. Try again in a moment.\n");
+    }
+  }
+
+  @Override
+  public void close() {
+    resources.close();
+  }
+}

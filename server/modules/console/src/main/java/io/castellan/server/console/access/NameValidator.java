@@ -1,0 +1,27 @@
+package io.castellan.server.console.access;
+
+import io.castellan.server.console.common.ConsoleException;
+
+/** Validates the names in ACLs, SCRAM credentials and quotas before they are stored or logged. */
+final class NameValidator {
+  private static final int MAX_LENGTH = 1_000;
+
+  private NameValidator() {}
+
+  /**
+   * Validates a name for an ACL, SCRAM user or quota, and returns it unchanged.
+   *
+   * @param field the label to use in the error message, such as {@code user name}
+   */
+  static String checked(String field, String name) {
+    if (name.isEmpty()) {
+      throw ConsoleException.badRequest("The " + field + " must not be empty.");
+    }
+    if (name.length() > MAX_LENGTH || name.chars().anyMatch(Character::isISOControl)) {
+      throw ConsoleException.badRequest(
+          "The %s must have at most %d characters, and no control characters."
+              .formatted(field, MAX_LENGTH));
+    }
+    return name;
+  }
+}

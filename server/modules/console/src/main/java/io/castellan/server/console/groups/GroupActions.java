@@ -1,0 +1,96 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.console.web.UserSession;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Sets the offsets of groups and deletes groups. */
+public final class GroupActions {
+  private GroupActions() {}
+
+  /** The offset of the next record that a group is to consume from a partition. */
+  public record PartitionOffset(String topic, int partition, long offset) {}
+
+  record NewOffsets(
+      @OpenApiDescription(GroupUrlParameters.GROUP_DESCRIPTION) String group,
+      @OpenApiDescription(GroupUrlParameters.STORAGE_DESCRIPTION)
+          GroupUrlParameters.@Nullable OffsetStorage storage,
+      @OpenApiDescription("Set exactly as given; GET /groups/{group}/reset computes them")
+          List<PartitionOffset> offsets) {
+    NewOffsets {
+      if (offsets.isEmpty()) {
+        throw ConsoleException.badRequest("offsets must have at least one partition.");
+      }
+    }
+
+    GroupUrlParameters address() {
+      return new GroupUrlParameters(group, storage);
+    }
+  }
+
+  static String setOffsets(GroupAdminFactory stores, UserSession session, NewOffsets input) {
+    Map<PartitionId, Long> offsets = new TreeMap<>();
+    for (PartitionOffset entry : input.offsets()) {
+      PartitionId id = new PartitionId(entry.topic(), entry.partition());
+      if (entry.offset() < 0) {
+        throw ConsoleException.badRequest("The offset of " + id + " must be 0 or more.");
+      } else if (offsets.put(id, entry.offset()) != null) {
+        throw ConsoleException.badRequest("offsets has " + id + " more than once.");
+      }
+    }
+    GroupAdmin store = stores.open(session, input.address());
+    ListedGroup group = loadInactive(store, input.address(), "reset the offsets of");
+    requirePartitionsExist(session.kafka(), offsets.keySet());
+    store.setOffsets(group, offsets);
+    return "Reset the offsets of group "
+        + group.id()
+        + " in "
+        + NumberAndTimeFormatter.count(offsets.size(), "partition")
+        + ".";
+  }
+
+  /**
+   * Checks that all partitions exist before their offsets are committed. Otherwise the coordinator
+   * would reject only the unknown partition and still commit the other offsets.
+   */
+  private static void requirePartitionsExist(
+      KafkaClusterClient kafka, Set<PartitionId> partitions) {
+    Map<String, Integer> counts = new HashMap<>();
+    kafka
+        .allMetadata()
+        .topics()
+        .forEach(topic -> counts.put(String.valueOf(topic.name()), topic.partitions().size()));
+    for (PartitionId id : partitions) {
+      // If the topic is missing from the metadata, kafka.topic() throws an exception that says why.
+      int count = counts.computeIfAbsent(id.topic(), name -> kafka.topic(name).partitions().size());
+      if (id.partition() < 0 || id.partition() >= count) {
+        throw ConsoleException.notFound(
+            "Topic " + id.topic() + " has no partition " + id.partition() + ".");
+      }
+    }
+  }
+
+  static String delete(GroupAdminFactory stores, UserSession session, GroupUrlParameters address) {
+    GroupAdmin store = stores.open(session, address);
+    store.delete(loadInactive(store, address, "delete"));
+    return "Deleted group " + address.displayName() + ".";
+  }
+
+  private static ListedGroup loadInactive(
+      GroupAdmin store, GroupUrlParameters address, String attempt) {
+    GroupAdmin.Snapshot snapshot = store.load(address.id());
+    if (snapshot.isActive()) {
+      throw snapshot.group().stillActive(attempt);
+    }
+    return snapshot.group();
+  }
+}

@@ -1,0 +1,54 @@
+package io.castellan.server.console.groups;
+
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.lag.Position;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * One console user's access to the members and offsets of groups, which are stored either in Kafka
+ * or in ZooKeeper.
+ */
+interface GroupAdmin {
+
+  /** One group with its members and its offsets. */
+  record Snapshot(
+      ListedGroup group, GroupDescription description, Map<PartitionId, Position> offsets) {
+
+    boolean isActive() {
+      return !description.members().isEmpty();
+    }
+  }
+
+  /** Returns the groups that the user may see. */
+  List<ListedGroup> list(Consumer<String> onFailure);
+
+  /**
+   * Describes the given groups and returns the descriptions by group id. Groups that cannot be
+   * described are omitted.
+   */
+  Map<String, GroupDescription> describe(List<ListedGroup> groups, Consumer<String> onFailure);
+
+  /**
+   * Calls {@code onGroup} with each group's id and offsets. Groups whose offsets cannot be fetched
+   * are skipped.
+   */
+  void forEachOffsets(
+      List<ListedGroup> groups,
+      BiConsumer<String, Map<PartitionId, Position>> onGroup,
+      Consumer<String> onFailure);
+
+  /**
+   * Returns a group with its members and offsets. Throws an exception if any part of the group
+   * cannot be read.
+   */
+  Snapshot load(String id);
+
+  /** Sets offsets of a group that has no members. */
+  void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets);
+
+  /** Deletes a group that has no members, and its offsets. */
+  void delete(ListedGroup group);
+}

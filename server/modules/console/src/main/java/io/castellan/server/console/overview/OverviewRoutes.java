@@ -1,0 +1,72 @@
+package io.castellan.server.console.overview;
+
+import io.castellan.server.console.alerts.AlertMonitor;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.health.ClusterHealthInspector;
+import io.castellan.server.console.health.ClusterHealthSnapshot;
+import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.console.health.ClusterProblemDetector;
+import io.castellan.server.console.history.ClusterMetricHistory;
+import io.castellan.server.console.web.NoParameters;
+import io.castellan.server.console.web.RouteTable;
+import io.castellan.server.console.web.UserSession;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The start page and the API endpoint for the cluster's health and its current problems. */
+public final class OverviewRoutes {
+  private static final String SUMMARY = "Describe the cluster's health and its current problems";
+
+  private final ClusterConnectionConfig cluster;
+  private final ClusterMetricHistory history;
+  private final @Nullable AlertMonitor alerts;
+
+  private OverviewRoutes(
+      ClusterConnectionConfig cluster,
+      ClusterMetricHistory history,
+      @Nullable AlertMonitor alerts) {
+    this.cluster = cluster;
+    this.history = history;
+    this.alerts = alerts;
+  }
+
+  /**
+   * Registers the console's HTTP routes for the cluster overview.
+   *
+   * @param alerts null if no webhook is configured
+   */
+  public static void addTo(
+      RouteTable routes,
+      ClusterConnectionConfig cluster,
+      ClusterMetricHistory history,
+      @Nullable AlertMonitor alerts) {
+    OverviewRoutes overview = new OverviewRoutes(cluster, history, alerts);
+    routes
+        .query("/", SUMMARY, NoParameters.class, ClusterOverview.class, overview::fetch)
+        .pageOnly("overview/overview.jte");
+    routes.query("/overview", SUMMARY, NoParameters.class, ClusterOverview.class, overview::fetch);
+  }
+
+  private ClusterOverview fetch(UserSession session, NoParameters input) {
+    ClusterHealthSnapshot snapshot =
+        session
+            .attachment(
+                ClusterHealthInspector.class, () -> new ClusterHealthInspector(cluster, history))
+            .inspect(session.hasKafka() ? session.kafka() : null);
+    List<ClusterProblem> problems = ClusterProblemDetector.detect(snapshot);
+    KafkaClusterSummary kafka =
+        snapshot.kafka() == null
+            ? null
+            : KafkaClusterSummary.of(
+                snapshot.kafka(),
+                snapshot.mayDescribeCluster() ? history.latestThroughput() : null);
+    return ClusterOverview.of(
+        snapshot,
+        problems,
+        kafka,
+        alerts == null
+            ? null
+            : AlertSummary.of(alerts, cluster.config().alerts(), snapshot, problems),
+        session.hasKafka() && history.reasonUnavailable() == null);
+  }
+}

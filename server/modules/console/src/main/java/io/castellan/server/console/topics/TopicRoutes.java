@@ -1,0 +1,114 @@
+package io.castellan.server.console.topics;
+
+import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.console.web.NoParameters;
+import io.castellan.server.console.web.RouteTable;
+import java.util.List;
+
+/** The pages and API endpoints for topics. */
+public final class TopicRoutes {
+  private TopicRoutes() {}
+
+  /** The parameters of a console request that refers to one topic. */
+  public record TopicName(String topic) {}
+
+  /**
+   * The data needed to display the form that creates a topic.
+   *
+   * @param brokers the number of live brokers, which limits the replication factor
+   */
+  public record NewTopicForm(int brokers) {}
+
+  /** Registers the console's HTTP routes for topics. */
+  public static void addTo(RouteTable routes) {
+    routes
+        .query(
+            "/topics",
+            "List topics",
+            TopicListPage.Search.class,
+            TopicListPage.class,
+            TopicListPage::fetch)
+        .page("topics/list.jte");
+    routes
+        .query(
+            "/topics/{topic}",
+            "Describe a topic and its partitions",
+            TopicDetails.Selection.class,
+            TopicDetails.class,
+            TopicDetails::fetch)
+        .page("topics/details.jte");
+    routes
+        .query(
+            "/topics/{topic}/configs",
+            "Describe a topic's config",
+            TopicName.class,
+            TopicConfigs.class,
+            TopicConfigs::fetch)
+        .page("topics/configs.jte");
+    routes
+        .query(
+            "/new-topic",
+            "Show the form for a new topic",
+            NoParameters.class,
+            NewTopicForm.class,
+            (session, input) ->
+                new NewTopicForm(session.kafka().metadata(List.of()).brokers().size()))
+        .pageOnly("topics/create.jte");
+
+    routes
+        .action(
+            "POST",
+            "/topics",
+            "Create a topic",
+            TopicAdminActions.NewTopic.class,
+            TopicAdminActions::create)
+        .describedAs(input -> "Create topic " + input.name())
+        .thenShow(input -> UrlBuilder.path("topics", input.name()));
+    routes
+        .action(
+            "DELETE",
+            "/topics/{topic}",
+            "Delete a topic",
+            TopicName.class,
+            TopicAdminActions::delete)
+        .describedAs(input -> "Delete topic " + input.topic())
+        .confirm(input -> "All its records are deleted from every broker. This cannot be undone.")
+        .thenShow(input -> "/topics");
+    routes
+        .action(
+            "POST",
+            "/topics/{topic}/partitions",
+            "Increase a topic's number of partitions",
+            TopicAdminActions.PartitionCount.class,
+            TopicAdminActions::addPartitions)
+        .describedAs(
+            input -> "Increase topic " + input.topic() + " to " + input.count() + " partitions")
+        .confirm(
+            input ->
+                "New records with an existing key may go to a different partition than before."
+                    + " Partitions cannot be removed again.")
+        .thenShow(input -> UrlBuilder.path("topics", input.topic()));
+    routes
+        .action(
+            "PUT",
+            "/topics/{topic}/configs/{key}",
+            "Set a config key of a topic",
+            TopicConfigs.Change.class,
+            TopicConfigs::set)
+        .describedAs(
+            input ->
+                "Set " + input.key() + " of topic " + input.topic() + " to " + input.valueOrEmpty())
+        .confirm(input -> TopicConfigs.consequencesOfChanging(input.key()))
+        .thenShow(input -> UrlBuilder.path("topics", input.topic(), "configs"));
+    routes
+        .action(
+            "DELETE",
+            "/topics/{topic}/configs/{key}",
+            "Reset a config key of a topic to its default",
+            TopicConfigs.Key.class,
+            TopicConfigs::reset)
+        .describedAs(input -> "Reset " + input.key() + " of topic " + input.topic())
+        .confirm(input -> TopicConfigs.consequencesOfChanging(input.key()))
+        .thenShow(input -> UrlBuilder.path("topics", input.topic(), "configs"));
+  }
+}

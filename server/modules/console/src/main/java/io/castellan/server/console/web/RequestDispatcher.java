@@ -1,0 +1,278 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.client.KafkaHostAclChecker;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.http.HttpRequestAndResponder;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Handles a console request: checks its origin, finds its session, runs its route and sends the
+ * response. Thread-safe. It blocks, so it runs on the console's worker threads.
+ */
+public final class RequestDispatcher {
+  private static final Logger log = LoggerFactory.getLogger(RequestDispatcher.class);
+  private static final String CONFIRMED_FIELD = "_confirmed";
+
+  private final ConsoleConfig config;
+  private final Router routes;
+  private final Authenticator authenticator;
+  private final KafkaHostAclChecker hostAclGuard;
+  private final RequestOriginCheck originCheck;
+  private final Cookies cookies;
+  private final HtmlTemplateRenderer renderer;
+  private final LoginPages loginPages;
+
+  /** The JSON response to a successful console request that changes something. */
+  record ActionResult(String message) {}
+
+  /** The JSON response to a request that failed. */
+  record ErrorResult(String error) {}
+
+  /**
+   * Creates the dispatcher.
+   *
+   * @param port the port that the listener is bound to
+   */
+  public RequestDispatcher(
+      ClusterConnectionConfig cluster,
+      int port,
+      Router routes,
+      Authenticator authenticator,
+      KafkaHostAclChecker hostAclGuard) {
+    this.config = cluster.config();
+    this.routes = routes;
+    this.authenticator = authenticator;
+    this.hostAclGuard = hostAclGuard;
+    this.originCheck = new RequestOriginCheck(config.allowedHosts());
+    this.cookies = new Cookies(port, config.tls() != null);
+    this.renderer = new HtmlTemplateRenderer(cluster, cookies);
+    this.loginPages = new LoginPages(authenticator, cookies, renderer);
+  }
+
+  /** Handles a request for a page, a file or the API, and responds to it. */
+  public void handle(HttpRequestAndResponder http, byte[] body) {
+    WebRequest request = new WebRequest(http, body);
+    UserSession session = authenticator.anonymous();
+    WebResponse response;
+    try {
+      originCheck.checkHeaders(request);
+      PathPrefix.check(request);
+      session = session(request);
+      response = dispatch(request, session);
+    } catch (RuntimeException e) {
+      response = failure(request, session, e);
+    }
+    response.sendTo(http);
+  }
+
+  /**
+   * Passes the request to {@code responder} if the user has Describe permission on the cluster.
+   * Otherwise sends an error response.
+   */
+  public void ifMayDescribeCluster(
+      HttpRequestAndResponder http, Consumer<HttpRequestAndResponder> responder) {
+    WebRequest request = new WebRequest(http, new byte[0]);
+    UserSession session = authenticator.anonymous();
+    try {
+      originCheck.checkHeaders(request);
+      session = session(request);
+      requireLogin(session);
+      checkHostAcls(request, session);
+      if (!session.clusterPermissions().describe()) {
+        throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
+      }
+    } catch (RuntimeException e) {
+      failure(request, session, e).sendTo(http);
+      return;
+    }
+    responder.accept(http);
+  }
+
+  private UserSession session(WebRequest request) {
+    String authorization = request.http().header("Authorization");
+    return authorization != null && request.isApi() && authenticator.requiresLogin()
+        ? authenticator.fromAuthorizationHeader(authorization, request.http().remoteAddress())
+        : authenticator.fromCookie(cookies.sessionId(request));
+  }
+
+  private void requireLogin(UserSession session) {
+    if (authenticator.requiresLogin() && session.user() == null) {
+      throw ConsoleException.unauthenticated("Log in with your Kafka credentials.");
+    }
+  }
+
+  private void checkHostAcls(WebRequest request, UserSession session) {
+    if (session.hasKafka()) {
+      hostAclGuard.check(
+          session.kafka(), authenticator.kafkaUserNames(session), request.clientAddress());
+    }
+  }
+
+  private WebResponse dispatch(WebRequest request, UserSession session) {
+    String path = request.rawPath();
+    if (request.isRead() && path.startsWith(StaticAssets.PREFIX)) {
+      return StaticAssets.serve(request);
+    }
+    if (path.equals(LoginPages.LOGIN_PATH)) {
+      return loginPages.logIn(request, session);
+    }
+    requireLogin(session);
+    if (!request.isRead() && path.equals(LoginPages.LOGOUT_PATH)) {
+      return loginPages.logOut(request, session);
+    }
+    if (request.isRead() && path.equals(WebRequest.API_PREFIX + "/openapi.json")) {
+      return WebResponse.json(200, OpenApiDocument.of(routes, request.prefix()));
+    }
+    checkHostAcls(request, session);
+    Router.Match match = routes.find(request.method(), request.segments(), request.isApi());
+    Map<String, List<String>> fields = request.fields();
+    match.pathVariables().forEach((name, value) -> fields.put(name, List.of(value)));
+    return match.route() instanceof QueryRoute<?, ?> query
+        ? query(request, session, query, fields)
+        : action(request, session, (ActionRoute<?>) match.route(), fields);
+  }
+
+  private <I extends Record, O extends Record> WebResponse query(
+      WebRequest request,
+      UserSession session,
+      QueryRoute<I, O> route,
+      Map<String, List<String>> fields) {
+    I input = HttpParameterBinder.bind(route.inputType(), fields, "");
+    O model = session.handle(request, route.handler(), input);
+    if (model instanceof FileDownloadResponse file) {
+      return WebResponse.download(file);
+    }
+    return request.isApi()
+        ? WebResponse.json(200, ApiJson.write(model))
+        : renderer.render(
+            request,
+            session,
+            200,
+            Objects.requireNonNull(route.template()),
+            Map.of("input", input, "model", model));
+  }
+
+  private <I extends Record> WebResponse action(
+      WebRequest request,
+      UserSession session,
+      ActionRoute<I> route,
+      Map<String, List<String>> fields) {
+    RequestOriginCheck.checkAction(request, session.csrfToken());
+    if (config.isReadOnly() && route.changesCluster()) {
+      throw ConsoleException.forbidden("The console is read-only (castellan.console.read.only).");
+    }
+    if (request.isApi()) {
+      // The API asks for no confirmation, so an ignored typo such as ?verison=3 could delete data.
+      HttpParameterBinder.requireKnown("", route.inputType(), request.http().parameters().keySet());
+    }
+    I input = HttpParameterBinder.bind(route.inputType(), fields, request.json());
+    String consequences = route.consequences(input);
+    if (consequences != null && !request.isApi() && !fields.containsKey(CONFIRMED_FIELD)) {
+      return askForConfirmation(request, session, route.describe(input), consequences);
+    }
+    boolean needsOwnSession = !route.changesCluster() && session == authenticator.anonymous();
+    UserSession actor = needsOwnSession ? authenticator.newVisitorSession() : session;
+    String message;
+    try {
+      message = runAndLog(request, actor, route, input);
+    } catch (RuntimeException e) {
+      if (needsOwnSession) {
+        actor.close();
+      }
+      throw e;
+    }
+    if (request.isApi()) {
+      return WebResponse.json(200, ApiJson.write(new ActionResult(message)));
+    }
+    WebResponse response =
+        WebResponse.redirect(request, route.redirect(input))
+            .cookie(cookies.setNotice(request, message));
+    return needsOwnSession
+        ? response.cookie(cookies.setSessionId(request, authenticator.store(actor)))
+        : response;
+  }
+
+  private static <I extends Record> String runAndLog(
+      WebRequest request, UserSession session, ActionRoute<I> route, I input) {
+    String user = Objects.requireNonNullElse(session.user(), "(anonymous)");
+    String client = request.http().remoteAddress();
+    try {
+      String message = session.handle(request, route.handler(), input);
+      log.info(
+          "Console action succeeded user={} client={} action=[{}]",
+          user,
+          client,
+          route.describe(input));
+      return message;
+    } catch (ConsoleException e) {
+      // The exception's message is not logged, because a broker's error may quote a secret value.
+      log.warn(
+          "Console action failed user={} client={} httpStatus={} action=[{}]",
+          user,
+          client,
+          e.status(),
+          route.describe(input));
+      throw e;
+    }
+  }
+
+  /**
+   * Responds with a confirmation dialog. Submitting the dialog sends the same request again with
+   * the {@code _confirmed} field set.
+   */
+  private WebResponse askForConfirmation(
+      WebRequest request, UserSession session, String description, String consequences) {
+    Map<String, List<String>> fields = new LinkedHashMap<>(request.fields());
+    fields.put(CONFIRMED_FIELD, List.of("true"));
+    Map<String, Object> values =
+        Map.of("description", description, "consequences", consequences, "fields", fields);
+    return request.isFromHtmx()
+        ? renderer
+            .render(request, session, 200, "components/confirmDialog.jte", values)
+            .header("HX-Retarget", "#dialog")
+            .header("HX-Reswap", "innerHTML")
+        : renderer.render(request, session, 200, "confirm.jte", values);
+  }
+
+  private WebResponse failure(WebRequest request, UserSession session, RuntimeException cause) {
+    ConsoleException failure =
+        cause instanceof ConsoleException known ? known : unexpected(request, cause);
+    boolean needsLogin = failure.status() == 401 && authenticator.requiresLogin();
+    if (needsLogin && !request.rawPath().equals(LoginPages.LOGIN_PATH)) {
+      authenticator.logOut(session); // Kafka no longer accepts the session's credentials.
+      if (!request.isApi()) {
+        return LoginPages.redirectToLogin(request);
+      }
+    }
+    if (request.isApi()) {
+      WebResponse response =
+          WebResponse.json(failure.status(), ApiJson.write(new ErrorResult(failure.getMessage())));
+      // Omit WWW-Authenticate for browsers. It would open the browser's password prompt when a page
+      // loads chart data from the API.
+      return needsLogin && request.http().header("Sec-Fetch-Mode") == null
+          ? response.header("WWW-Authenticate", "Basic realm=\"Castellan\", charset=\"UTF-8\"")
+          : response;
+    }
+    String template = request.isFromHtmx() ? "components/failure.jte" : "error.jte";
+    return renderer.render(
+        request, session, failure.status(), template, Map.of("failure", failure));
+  }
+
+  private static ConsoleException unexpected(WebRequest request, RuntimeException cause) {
+    log.error(
+        "Failed to handle a console request method={} path={}",
+        request.http().method(),
+        request.rawPath(),
+        cause);
+    return new ConsoleException(
+        500, "The console failed to handle this request. The server's log has the details.");
+  }
+}

@@ -1,0 +1,130 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.config.ConsoleConfig;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.metrics.CastellanVersion;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The context that is passed to every HTML template of the console, such as the logged-in user,
+ * whether the console is read-only, and the current URL.
+ */
+public final class TemplateContext {
+  private final ConsoleConfig config;
+  private final boolean isController;
+  private final WebRequest request;
+  private final UserSession session;
+  private final @Nullable String notice;
+
+  TemplateContext(
+      ClusterConnectionConfig cluster,
+      WebRequest request,
+      UserSession session,
+      @Nullable String notice) {
+    this.config = cluster.config();
+    this.isController = cluster.isController();
+    this.request = request;
+    this.session = session;
+    this.notice = notice;
+  }
+
+  /** Returns the name of the user who logged in, or null. */
+  public @Nullable String user() {
+    return session.user();
+  }
+
+  /**
+   * Returns whether the visitor has logged in or the console requires no login. Only then is the
+   * navigation shown.
+   */
+  public boolean isAuthenticated() {
+    return session.user() != null || !config.requiresLogin();
+  }
+
+  /** Returns whether the console refuses changes, so that a page should not offer any. */
+  public boolean isReadOnly() {
+    return config.isReadOnly();
+  }
+
+  /** Returns whether the console shows a Kafka cluster. */
+  public boolean hasKafka() {
+    return config.kafka() != null;
+  }
+
+  /** Returns whether the console knows a ZooKeeper address. */
+  public boolean hasZooKeeper() {
+    return config.zooKeeper() != null;
+  }
+
+  /** Returns whether the console shows the sessions, watches and ephemerals of a controller. */
+  public boolean isController() {
+    return isController;
+  }
+
+  /** Returns the CSRF token that each form must send. */
+  public String csrfToken() {
+    return session.csrfToken();
+  }
+
+  /**
+   * Returns the message that reports the result of the user's last action, or null if there is
+   * none.
+   */
+  public @Nullable String notice() {
+    return notice;
+  }
+
+  /** Returns the version of Castellan. */
+  public String version() {
+    return CastellanVersion.TEXT;
+  }
+
+  /** Returns the first segment of the path, such as {@code topics}; empty for the start page. */
+  public String section() {
+    List<String> segments = Route.segments(request.rawPath());
+    return segments.isEmpty() ? "" : segments.get(0);
+  }
+
+  /** Returns the path of this page, without the query. */
+  public String path() {
+    return "/" + String.join("/", Route.segments(request.rawPath()));
+  }
+
+  /** Returns the URL of this page. */
+  public String url() {
+    return urlWith("", null);
+  }
+
+  /**
+   * Returns the URL of this page with one query parameter replaced, or removed if it is null. A
+   * change of any parameter other than {@code page} leads to the first page.
+   */
+  public String urlWith(String name, @Nullable Object value) {
+    String url = path();
+    for (Map.Entry<String, List<String>> parameter : request.http().parameters().entrySet()) {
+      String key = parameter.getKey();
+      if (!key.equals(name) && (name.isEmpty() || !key.equals("page"))) {
+        for (String text : parameter.getValue()) {
+          url = UrlBuilder.withParameter(url, key, text);
+        }
+      }
+    }
+    return UrlBuilder.withParameter(url, name, value);
+  }
+
+  /**
+   * Returns the address at which the browser reaches a path of the console. Every URL attribute of
+   * a template goes through this method; all other paths are without the proxy's prefix.
+   */
+  public String link(String path) {
+    return request.prefix() + path;
+  }
+
+  /** Returns the address of a file in the console's {@code static} directory. */
+  public String asset(String name) {
+    return link(StaticAssets.PREFIX + name);
+  }
+}

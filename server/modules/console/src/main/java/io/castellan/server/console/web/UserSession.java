@@ -1,0 +1,224 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.console.client.ClusterAuthorizedOperations;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.client.EnsembleStatus;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.ZooKeeperClient;
+import io.castellan.server.console.client.ZooKeeperCredentials;
+import io.castellan.server.console.client.ZooKeeperSession;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The identity and the connections of one console user. Thread-safe.
+ *
+ * <p>For each request, the route's handler receives a new copy of the session that is bound to that
+ * request. The copies are not equal to each other, so store state that outlives a request in an
+ * {@link #attachment}.
+ */
+public final class UserSession {
+  private final @Nullable String user;
+  private final @Nullable KafkaClusterClient kafka;
+  private final boolean restricted;
+  private final String csrfToken;
+  private final Attachments attachments;
+  private final @Nullable WebRequest request;
+  private final ReverseOrderResourceCloser requestResources = new ReverseOrderResourceCloser();
+
+  private volatile @Nullable AcceptedLogin lastLogin;
+
+  /**
+   * When, and with which SASL mechanism, a broker last accepted the user's credentials.
+   *
+   * @param userNames the names that brokers may know the user by; empty if it could be any name
+   */
+  record AcceptedLogin(String mechanism, Set<String> userNames, long monotonicMs) {}
+
+  /** The state that is shared by all requests of one console session. */
+  private static final class Attachments {
+    private final Map<Class<?>, AutoCloseable> byType = new HashMap<>();
+    private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+    private boolean closed;
+  }
+
+  /**
+   * Creates a console session.
+   *
+   * @param user the user who logged in, or null without a login. A logged-in user's Kafka client is
+   *     closed with the session
+   * @param restricted whether ACLs may limit what this user can do
+   */
+  UserSession(
+      @Nullable String user,
+      @Nullable KafkaClusterClient kafka,
+      boolean restricted,
+      String csrfToken) {
+    this.user = user;
+    this.kafka = kafka;
+    this.restricted = restricted;
+    this.csrfToken = csrfToken;
+    this.attachments = new Attachments();
+    this.request = null;
+    if (user != null && kafka != null) {
+      attachments.resources.add(kafka);
+    }
+  }
+
+  private UserSession(UserSession session, WebRequest request) {
+    this.user = session.user;
+    this.kafka = session.kafka;
+    this.restricted = session.restricted;
+    this.csrfToken = session.csrfToken;
+    this.attachments = session.attachments;
+    this.request = request;
+  }
+
+  /**
+   * Runs a route's handler. The handler receives a copy of this session that is bound to the
+   * current request.
+   */
+  <I, O> O handle(WebRequest current, RouteHandler<I, O> handler, I input) {
+    UserSession view = new UserSession(this, current);
+    try {
+      return handler.handle(view, input);
+    } finally {
+      view.requestResources.close();
+    }
+  }
+
+  /** Returns the name of the user who logged in, or null if there is no login. */
+  public @Nullable String user() {
+    return user;
+  }
+
+  /** Returns whether the console shows a Kafka cluster, and not only ZooKeeper. */
+  public boolean hasKafka() {
+    return kafka != null;
+  }
+
+  /** Returns the Kafka client that acts with this user's credentials. */
+  public KafkaClusterClient kafka() {
+    if (kafka == null) {
+      throw ConsoleException.notFound(
+          "This console shows only ZooKeeper. It has no Kafka cluster.");
+    }
+    return kafka;
+  }
+
+  /**
+   * Returns the user's current permissions on the Kafka cluster. If the cluster does not restrict
+   * access, the user has all permissions.
+   */
+  public ClusterAuthorizedOperations clusterPermissions() {
+    return restricted
+        ? ClusterAuthorizedOperations.fetch(kafka())
+        : new ClusterAuthorizedOperations(true, true);
+  }
+
+  /**
+   * Returns the object of the given type that is attached to this session, creating it on first
+   * use. The object is closed with the session.
+   *
+   * <p>Visitors who have not logged in share one session. A visitor gets a private session by
+   * running an {@link ActionRoute#sessionOnly} action.
+   */
+  public <T extends AutoCloseable> T attachment(Class<T> type, Supplier<T> create) {
+    synchronized (attachments) {
+      if (attachments.closed) {
+        throw ConsoleException.unauthenticated("The session has ended. Reload the page.");
+      }
+      return type.cast(
+          attachments.byType.computeIfAbsent(type, key -> attachments.resources.add(create.get())));
+    }
+  }
+
+  /**
+   * Returns whether the console is configured with a ZooKeeper address and this user is allowed to
+   * call {@link #zooKeeper}.
+   */
+  public boolean mayUseZooKeeper(ClusterConnectionConfig cluster) {
+    return cluster.config().zooKeeper() != null && (!hasKafka() || clusterPermissions().alter());
+  }
+
+  /**
+   * Returns a ZooKeeper client for the current request, with the ZooKeeper credentials that this
+   * user has entered, if any.
+   *
+   * <p>If the console shows Kafka, the user needs Alter permission on the cluster. Kafka's znodes
+   * are often open to anyone who reaches ZooKeeper, and they include Kafka's ACLs.
+   */
+  public ZooKeeperClient zooKeeper(ClusterConnectionConfig cluster) {
+    ZooKeeperSession session = zooKeeperSession(cluster);
+    requireZooKeeperAccess();
+    WebRequest current = Objects.requireNonNull(request);
+    String header = current.isApi() ? current.http().header(ZooKeeperCredentials.HEADER) : null;
+    if (header != null) {
+      session =
+          requestResources.add(new ZooKeeperSession(cluster, ZooKeeperCredentials.parse(header)));
+    }
+    return new ZooKeeperClient(session, current.clientAddress());
+  }
+
+  /** Fails unless the user has the Kafka permission that {@link #zooKeeper} needs. */
+  public void requireZooKeeperAccess() {
+    boolean allowed;
+    try {
+      allowed = !hasKafka() || clusterPermissions().alter();
+    } catch (ConsoleException e) {
+      if (e.status() != 503) {
+        throw e;
+      }
+      throw ConsoleException.unavailable(
+          e.getMessage()
+              + " Kafka must confirm your permission to see ZooKeeper. While Kafka is down, use"
+              + " castellan console --zookeeper HOST:PORT.");
+    }
+    if (!allowed) {
+      throw ConsoleException.forbidden(
+          "Access to ZooKeeper needs Alter permission on the Kafka cluster, because znodes hold"
+              + " Kafka's ACLs and credentials.");
+    }
+  }
+
+  /**
+   * Returns the members of the ZooKeeper ensemble and their roles. If the console shows Kafka, the
+   * user needs Describe permission on the cluster.
+   */
+  public EnsembleStatus ensembleStatus(ClusterConnectionConfig cluster) {
+    ZooKeeperSession session = zooKeeperSession(cluster);
+    if (hasKafka() && !clusterPermissions().describe()) {
+      throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
+    }
+    return EnsembleStatus.fetch(session);
+  }
+
+  private ZooKeeperSession zooKeeperSession(ClusterConnectionConfig cluster) {
+    return attachment(ZooKeeperSession.class, () -> new ZooKeeperSession(cluster, null));
+  }
+
+  @Nullable AcceptedLogin lastLogin() {
+    return lastLogin;
+  }
+
+  void setLastLogin(AcceptedLogin login) {
+    lastLogin = login;
+  }
+
+  String csrfToken() {
+    return csrfToken;
+  }
+
+  void close() {
+    synchronized (attachments) {
+      attachments.closed = true;
+      attachments.resources.close();
+    }
+  }
+}

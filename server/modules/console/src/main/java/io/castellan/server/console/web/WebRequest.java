@@ -1,0 +1,162 @@
+package io.castellan.server.console.web;
+
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.http.HttpRequestAndResponder;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.netty.handler.codec.http.cookie.Cookie;
+import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** An HTTP request to the console, with its complete body. Immutable. */
+final class WebRequest {
+  static final String API_PREFIX = "/api/v1";
+
+  /** The form field that names the real method, because a form can only be sent with POST. */
+  static final String METHOD_FIELD = "_method";
+
+  private static final String FORM_TYPE = "application/x-www-form-urlencoded";
+  private static final String JSON_TYPE = "application/json";
+
+  private final HttpRequestAndResponder http;
+  private final String body;
+  private final String prefix;
+
+  WebRequest(HttpRequestAndResponder http, byte[] body) {
+    this.http = http;
+    this.body = new String(body, StandardCharsets.UTF_8);
+    this.prefix = Objects.requireNonNullElse(PathPrefix.parse(http.header(PathPrefix.HEADER)), "");
+  }
+
+  HttpRequestAndResponder http() {
+    return http;
+  }
+
+  /** Returns the path under which the browser sees the console; empty without a proxy's prefix. */
+  String prefix() {
+    return prefix;
+  }
+
+  /** Returns the request's URL path, without percent-decoding it. */
+  String rawPath() {
+    return new QueryStringDecoder(http.uri()).rawPath();
+  }
+
+  /** Returns whether the request is for the JSON API or for /metrics, and so expects no HTML. */
+  boolean isApi() {
+    return rawPath().startsWith("/api/") || rawPath().equals("/metrics");
+  }
+
+  /**
+   * Returns whether the htmx JavaScript library sent the request. If so, the response is inserted
+   * into the page that is already open.
+   */
+  boolean isFromHtmx() {
+    return http.header("HX-Request") != null;
+  }
+
+  /**
+   * Returns the client's IP address, or null if a proxy has forwarded the request. The address in a
+   * proxy's header is not used, because a client can forge it.
+   */
+  @Nullable String clientAddress() {
+    boolean forwarded =
+        List.of("Forwarded", "X-Forwarded-For", "X-Real-IP", "Via").stream()
+            .anyMatch(name -> http.header(name) != null);
+    return forwarded ? null : http.remoteAddress();
+  }
+
+  /**
+   * Returns whether the browser used HTTPS, according to its Origin header or a proxy's header.
+   * Browsers send Origin with every form, so the proxy needs no configuration. A client can forge
+   * these headers, so the result must only make a response more restrictive.
+   */
+  boolean isFromTlsTerminatingProxy() {
+    return headerMatches("Origin", "https://.*")
+        || headerMatches("X-Forwarded-Proto", "https(\\s*,.*)?")
+        || headerMatches("Forwarded", "[^,]*\\bproto=\"?https\\b.*");
+  }
+
+  private boolean headerMatches(String name, String regex) {
+    String value = http.header(name);
+    return value != null && value.toLowerCase(Locale.ROOT).matches(regex);
+  }
+
+  boolean isRead() {
+    return http.method().equals("GET") || http.method().equals("HEAD");
+  }
+
+  String method() {
+    if (isRead()) {
+      return "GET";
+    }
+    String override = field(METHOD_FIELD);
+    return override == null || override.equals("GET") || isApi() ? http.method() : override;
+  }
+
+  /** Returns the decoded segments of the path, without the API prefix. */
+  List<String> segments() {
+    String path = rawPath();
+    return Route.segments(
+            path.startsWith(API_PREFIX + "/") ? path.substring(API_PREFIX.length()) : path)
+        .stream()
+        .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))
+        .toList();
+  }
+
+  /** Returns the query parameters and the form fields. */
+  Map<String, List<String>> fields() {
+    Map<String, List<String>> fields = new LinkedHashMap<>(http.parameters());
+    if (hasContentType(FORM_TYPE)) {
+      try {
+        fields.putAll(
+            QueryStringDecoder.builder()
+                .hasPath(false)
+                .semicolonIsNormalChar(true)
+                .build(body)
+                .parameters());
+      } catch (IllegalArgumentException e) {
+        throw ConsoleException.badRequest("The form data is not URL-encoded correctly.");
+      }
+    }
+    return fields;
+  }
+
+  @Nullable String field(String name) {
+    List<String> values = fields().get(name);
+    return values == null ? null : values.get(0);
+  }
+
+  /** Returns the body if it is JSON, and otherwise an empty string. */
+  String json() {
+    return isJson() ? body : "";
+  }
+
+  boolean isJson() {
+    return hasContentType(JSON_TYPE);
+  }
+
+  private boolean hasContentType(String mediaType) {
+    String header = http.header("Content-Type");
+    return header != null
+        && header.split(";", 2)[0].strip().toLowerCase(Locale.ROOT).equals(mediaType);
+  }
+
+  @Nullable String cookie(String name) {
+    String header = http.header("Cookie");
+    if (header != null) {
+      for (Cookie cookie : ServerCookieDecoder.LAX.decode(header)) {
+        if (cookie.name().equals(name)) {
+          return cookie.value();
+        }
+      }
+    }
+    return null;
+  }
+}

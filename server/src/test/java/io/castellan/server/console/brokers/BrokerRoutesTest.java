@@ -1,0 +1,304 @@
+package io.castellan.server.console.brokers;
+
+import static io.castellan.server.console.WebConsoleTestClient.await;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.Node;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.console.WebConsoleTestClient;
+import io.castellan.server.console.WebConsoleTestNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.TopicPartitionInfo;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests the console's broker pages on two brokers, checking the results with Apache's clients. */
+@Timeout(120)
+class BrokerRoutesTest {
+  private static final String REASSIGNMENTS = "/brokers/reassignments";
+
+  private static Path directory;
+  private static WebConsoleTestNode node;
+  private static Node secondBroker;
+  private static Admin admin;
+  private static WebConsoleTestClient console;
+
+  @BeforeAll
+  static void startCluster(@TempDir Path temporary) throws Exception {
+    directory = temporary;
+    node =
+        WebConsoleTestNode.open(
+            directory,
+            Map.of("broker.rack", "<i>east</i>", "password.encoder.secret", "encoder-secret"));
+    admin = node.admin();
+    console = node.client();
+    secondBroker = startSecondBroker();
+  }
+
+  private static Node startSecondBroker() throws Exception {
+    Node broker =
+        Node.start(
+            null,
+            BrokerConfig.of(
+                Map.of(
+                    "broker.id", "2",
+                    "broker.rack", "west",
+                    "listeners", "CLIENT://127.0.0.1:0",
+                    "listener.security.protocol.map", "CLIENT:PLAINTEXT",
+                    "inter.broker.listener.name", "CLIENT",
+                    "controlled.shutdown.enable", "false",
+                    "replica.fetch.max.bytes", "65536",
+                    "log.dirs", directory.resolve("second").toString(),
+                    "zookeeper.connect", node.zooKeeperConnect())));
+    await(() -> admin.describeCluster().nodes().get().size() == 2);
+    return broker;
+  }
+
+  @AfterEach
+  void deleteTopics() throws Exception {
+    admin.deleteTopics(admin.listTopics().names().get()).all().get();
+    await(() -> console.api("/topics").at("/topics/total").asInt() == 0);
+  }
+
+  @AfterAll
+  static void stopCluster() {
+    admin.close();
+    secondBroker.close();
+    node.close();
+  }
+
+  @Test
+  void brokerListShowsReplicaCountsLeaderCountsAndLogDirs() throws Exception {
+    create("listed", Map.of(0, List.of(1, 2), 1, List.of(1, 2)));
+
+    JsonNode list = console.api("/brokers");
+    assertEquals(List.of("true", "false"), list.findValuesAsText("controller"));
+    assertEquals(List.of("2", "0"), list.findValuesAsText("leaders"));
+    assertEquals(node.bootstrapServers(), list.at("/brokers/0/address").asText());
+    assertEquals(2, list.at("/brokers/1/replicas").asInt());
+    assertTrue(list.at("/brokers/1/logDirs/0/freeBytes").asLong() > 0);
+    console.get("/brokers").expect(200).expectText("&lt;i&gt;east");
+    console.get("/brokers/2").expect(200).expectText(directory.resolve("second").toString());
+    console.get("/brokers/7").expect(404);
+  }
+
+  @Test
+  void restartedBrokerRegainsLeadershipAfterPreferredLeaderElection() throws Exception {
+    create("failover", Map.of(0, List.of(2, 1)));
+
+    secondBroker.close();
+    try {
+      await(() -> console.api("/brokers").at("/brokers/0/leaders").asInt() == 1);
+      await(() -> !console.api("/brokers").at("/brokers/1/live").asBoolean());
+      console.get("/brokers/2").expect(200).expectText("This broker is down");
+      console.get(REASSIGNMENTS + "/plan").expect(409).expectText("Broker 2 is down");
+    } finally {
+      secondBroker = startSecondBroker();
+    }
+    await(() -> console.api("/brokers").get("electablePartitions").asInt() == 1);
+    console.submit("/brokers", "/brokers/leader-elections", Map.of()).expect(303);
+
+    await(() -> partitions("failover").get(0).leader().id() == 2);
+  }
+
+  @Test
+  void updatesBrokerConfigWithoutDisplayingPasswords() throws Exception {
+    String secretKey = "listener.name.client.ssl.key.password";
+    console
+        .api("PUT", "/brokers/2/configs/log.cleaner.backoff.ms", Map.of("value", "1234"))
+        .expect(200);
+    console
+        .api("PUT", "/brokers/configs", Map.of("key", "log.roll.ms", "value", "99000"))
+        .expect(200);
+    String result =
+        console
+            .api("PUT", "/brokers/1/configs/" + secretKey, Map.of("value", "hunter2"))
+            .expect(200)
+            .body();
+
+    await(() -> "1234".equals(config(ConfigResource.Type.BROKER, "2", "log.cleaner.backoff.ms")));
+    await(() -> "99000".equals(config(ConfigResource.Type.BROKER, "2", "log.roll.ms")));
+    String page = console.get("/brokers/1/configs").expect(200).body();
+    assertFalse((result + page).contains("hunter2") || page.contains("encoder-secret"));
+    console.get("/brokers/configs").expect(200).expectText("log.roll.ms");
+    console.api("PUT", "/brokers/configs", Map.of("key", "ssl.key.password=x")).expect(400);
+  }
+
+  @Test
+  void connectedClientsOfRemoteBrokerAreListedBySoftwareNameAndVersion() throws Exception {
+    // This request also connects the admin client to broker 2.
+    assertNull(config(ConfigResource.Type.BROKER, "2", "castellan.connected.clients"));
+
+    JsonNode clients = console.api("/brokers/2/clients");
+
+    int row = clients.findValuesAsText("name").indexOf("apache-kafka-java");
+    assertTrue(clients.findValuesAsText("version").get(row).matches("\\d+\\.\\d+\\.\\d+"));
+    console.get("/brokers/2/clients").expect(200).expectText("castellan-console");
+    // Loading this page makes the console send another ApiVersions request to broker 1.
+    console.get("/brokers").expect(200);
+    console.get("/brokers/1/clients").expectText("castellan-console");
+  }
+
+  @Test
+  void replicationThrottleRemainsAfterReassignmentAndCanBeRemoved() throws Exception {
+    create("skewed", Map.of(0, List.of(1), 1, List.of(1)));
+    JsonNode plan = console.api(REASSIGNMENTS + "/plan");
+    console.get(REASSIGNMENTS + "/plan").expect(200).expectText(plan.get("planId").asText());
+
+    console
+        .api("POST", REASSIGNMENTS, Map.of("planId", plan.get("planId"), "throttleMibPerSecond", 2))
+        .expect(200);
+
+    int moved = plan.at("/moves/items/0/partition").asInt();
+    await(() -> replicas("skewed", moved).equals(List.of(2)));
+    await(() -> admin.listPartitionReassignments().reassignments().get().isEmpty());
+    assertEquals(List.of(1), replicas("skewed", 1 - moved));
+    assertEquals(
+        moved + ":1",
+        config(ConfigResource.Type.TOPIC, "skewed", "leader.replication.throttled.replicas"));
+    assertEquals(
+        moved + ":2",
+        config(ConfigResource.Type.TOPIC, "skewed", "follower.replication.throttled.replicas"));
+    assertEquals(
+        "2097152", config(ConfigResource.Type.BROKER, "2", "follower.replication.throttled.rate"));
+    console.get("/brokers").expectText("Replication is throttled");
+    console.get(REASSIGNMENTS).expectText("A throttle is still set");
+
+    console.api("DELETE", REASSIGNMENTS + "/throttle", Map.of()).expect(200);
+    awaitNoThrottle("skewed");
+  }
+
+  @Test
+  void throttledReassignmentShowsProgressAndCanBeCancelled() throws Exception {
+    create("large", Map.of(0, List.of(1)));
+    try (var producer =
+        new KafkaProducer<>(
+            node.clientConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
+      for (int i = 0; i < 20; i++) {
+        producer.send(new ProducerRecord<>("large", new byte[200_000])).get();
+      }
+    }
+    JsonNode plan = console.api(REASSIGNMENTS + "/plan?drain=1");
+    assertTrue(plan.get("bytesToCopy").asLong() > 4_000_000);
+
+    console
+        .api(
+            "POST",
+            REASSIGNMENTS,
+            Map.of(
+                "planId", plan.get("planId"), "drain", List.of(1), "throttleMibPerSecond", 0.001))
+        .expect(200);
+
+    assertEquals(
+        plan.get("bytesToCopy"), console.api(REASSIGNMENTS).at("/partitions/items/0/totalBytes"));
+    console.get(REASSIGNMENTS).expect(200).expectText("Moving 1 partition");
+    console.get(REASSIGNMENTS + "/plan").expect(409);
+    console
+        .api("PUT", REASSIGNMENTS + "/throttle", Map.of("throttleMibPerSecond", 0.002))
+        .expect(200);
+    await(
+        () ->
+            "2097"
+                .equals(
+                    config(ConfigResource.Type.BROKER, "1", "leader.replication.throttled.rate")));
+
+    console.api("DELETE", REASSIGNMENTS, Map.of()).expect(200);
+    await(() -> replicas("large", 0).equals(List.of(1)));
+    awaitNoThrottle("large");
+  }
+
+  @Test
+  void rejectsReassignmentPlanIfReplicasMovedSinceItWasComputed() throws Exception {
+    create("stale", Map.of(0, List.of(1), 1, List.of(1)));
+    JsonNode planId = console.api(REASSIGNMENTS + "/plan?drain=1").get("planId");
+    admin
+        .alterPartitionReassignments(
+            Map.of(
+                new TopicPartition("stale", 0),
+                Optional.of(new NewPartitionReassignment(List.of(2)))))
+        .all()
+        .get();
+    await(() -> replicas("stale", 0).equals(List.of(2)));
+    await(() -> admin.listPartitionReassignments().reassignments().get().isEmpty());
+
+    console
+        .api(
+            "POST",
+            REASSIGNMENTS,
+            Map.of("planId", planId, "drain", List.of(1), "throttleMibPerSecond", 1))
+        .expect(409)
+        .expectText("have changed since this plan");
+
+    assertEquals(List.of(1), replicas("stale", 1));
+    assertFalse(console.api("/brokers").get("throttled").asBoolean());
+  }
+
+  @Test
+  void aclPageSaysThatThereIsNoAuthorizer() {
+    console.get("/access").expect(200).expectText("This cluster has no authorizer");
+  }
+
+  private static void awaitNoThrottle(String topic) throws Exception {
+    await(
+        () ->
+            ""
+                .equals(
+                    config(
+                        ConfigResource.Type.TOPIC,
+                        topic,
+                        "leader.replication.throttled.replicas")));
+    await(() -> console.get(REASSIGNMENTS).body().contains("and replication is not throttled"));
+  }
+
+  private static void create(String topic, Map<Integer, List<Integer>> assignment)
+      throws Exception {
+    admin.createTopics(List.of(new NewTopic(topic, assignment))).all().get();
+    await(
+        () ->
+            console
+                .get("/api/v1/topics/" + topic)
+                .json()
+                .path("health")
+                .asText()
+                .equals("HEALTHY"));
+  }
+
+  private static List<TopicPartitionInfo> partitions(String topic) throws Exception {
+    return requireNonNull(admin.describeTopics(List.of(topic)).allTopicNames().get().get(topic))
+        .partitions();
+  }
+
+  private static List<Integer> replicas(String topic, int partition) throws Exception {
+    return partitions(topic).get(partition).replicas().stream().map(broker -> broker.id()).toList();
+  }
+
+  private static @Nullable String config(ConfigResource.Type type, String name, String key)
+      throws Exception {
+    ConfigResource resource = new ConfigResource(type, name);
+    ConfigEntry entry =
+        requireNonNull(admin.describeConfigs(List.of(resource)).all().get().get(resource)).get(key);
+    return entry == null ? null : entry.value();
+  }
+}
