@@ -12,8 +12,8 @@ import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
-import io.castellan.server.kafkaclient.OutboundBrokerChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -73,8 +73,7 @@ public final class KafkaClientFactory {
   private KafkaClusterClient create(@Nullable TlsSettings tls, @Nullable SaslClientLogin login) {
     TlsContext context = tls == null ? null : TlsContext.open(tls);
     NettyTransport secured =
-        transport.withSecurity(
-            new OutboundBrokerChannelSecurityInitializer(context, login, 0, codecs));
+        transport.withSecurity(new ClientSecurityInitializer(context, login, 0, codecs));
     return new KafkaClusterClient(
         bootstrapServers,
         address -> new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG));

@@ -8,8 +8,8 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
-import io.castellan.server.kafkaclient.OutboundBrokerChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
@@ -65,8 +65,7 @@ public final class ConsumerLagTool {
       SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
       TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
       NettyTransport secured =
-          transport.withSecurity(
-              new OutboundBrokerChannelSecurityInitializer(tls, login, 0, codecs));
+          transport.withSecurity(new ClientSecurityInitializer(tls, login, 0, codecs));
       var fetcher =
           new ConsumerLagFetcher(
               broker -> new BlockingKafkaClient(secured, codecs, broker, CLIENT_CONFIG), servers);

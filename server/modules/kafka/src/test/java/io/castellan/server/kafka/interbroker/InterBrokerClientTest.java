@@ -13,7 +13,7 @@ import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
-import io.castellan.server.kafkaclient.OutboundBrokerChannelSecurityInitializer;
+import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -90,7 +90,7 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new OutboundBrokerChannelSecurityInitializer(
+            new ClientSecurityInitializer(
                 null,
                 new PasswordSaslClientLogin("PLAIN", "kafka", "", "broker", "secret"),
                 1,
@@ -138,8 +138,7 @@ class InterBrokerClientTest {
     client.close();
     NettyTransport secured =
         transport.withSecurity(
-            new OutboundBrokerChannelSecurityInitializer(
-                null, blockingLogin, 0, Codecs.interpreted()));
+            new ClientSecurityInitializer(null, blockingLogin, 0, Codecs.interpreted()));
     client = newClient(secured, peer.getLocalPort(), 60_000);
     CompletableFuture<Short> response = sendStopReplica(1);
     try (Socket socket = peer.accept()) {

@@ -25,8 +25,8 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.network.ListenerSaslConfig;
+import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.KafkaSaslLoginFactory;
-import io.castellan.server.kafkaclient.OutboundBrokerChannelSecurityInitializer;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -117,13 +117,13 @@ public final class ListenerSecurityFactory {
             : TlsContext.openForPeers(security.tls(), "connections to listener " + listener);
     ListenerSecurity.Sasl sasl = security.sasl();
     if (sasl == null) {
-      return new OutboundBrokerChannelSecurityInitializer(tls, null, 0, codecs);
+      return new ClientSecurityInitializer(tls, null, 0, codecs);
     }
     SaslClientLogin login = login(config, listener, sasl);
     if (login != null && logInNow) {
       login.logIn();
     }
-    return new OutboundBrokerChannelSecurityInitializer(
+    return new ClientSecurityInitializer(
         tls, login, sasl.maxSessionMs().getOrDefault(sasl.ofBrokers(), 0L), codecs);
   }
 

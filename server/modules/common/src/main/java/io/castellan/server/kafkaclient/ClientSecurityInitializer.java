@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * Adds TLS, SASL or both to outgoing connections to brokers. Incoming connections are not affected.
  * Thread-safe.
  */
-public final class OutboundBrokerChannelSecurityInitializer implements ChannelSecurityInitializer {
+public final class ClientSecurityInitializer implements ChannelSecurityInitializer {
   /** The maximum response size during authentication. */
   private static final int MAX_SASL_RESPONSE_BYTES = 1 << 20;
 
@@ -29,7 +29,7 @@ public final class OutboundBrokerChannelSecurityInitializer implements ChannelSe
    * @param login null if the listener does not use SASL
    * @param maxSessionMs the SASL session lifetime on the brokers, or 0 if it does not expire
    */
-  public OutboundBrokerChannelSecurityInitializer(
+  public ClientSecurityInitializer(
       @Nullable TlsContext tls, @Nullable SaslClientLogin login, long maxSessionMs, Codecs codecs) {
     this.tls = tls;
     this.login = login;
