@@ -1,22 +1,39 @@
 package io.castellan.server.console.web;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.DeserializationConfig;
+import com.fasterxml.jackson.databind.DeserializationContext;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonDeserializer;
+import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.deser.BeanDeserializerModifier;
+import com.fasterxml.jackson.databind.exc.InvalidNullException;
+import com.fasterxml.jackson.databind.exc.MismatchedInputException;
+import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
+import com.fasterxml.jackson.databind.introspect.Annotated;
+import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
+import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.console.common.ConsoleException;
-import java.lang.reflect.Constructor;
-import java.lang.reflect.ParameterizedType;
+import java.io.IOException;
 import java.lang.reflect.RecordComponent;
-import java.lang.reflect.Type;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.LinkedHashMap;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,16 +43,18 @@ import org.jspecify.annotations.Nullable;
  * <p>In a query or a form, an empty field counts as absent. A list is sent as a repeated field; a
  * list of numbers may be comma-separated. A map is sent as one field with a {@code key=value} pair
  * on each line. A nested Java record, or a list of them, is sent as one field that holds JSON.
- *
- * <p>Jackson's object mapper is used only to parse JSON text. Creating it loads hundreds of
- * classes, which would delay the first page.
  */
 final class HttpParameterBinder {
   private static final JsonNodeFactory NODES = JsonNodeFactory.instance;
 
-  /** The value of an omitted parameter, by its type. For other types, it is null. */
-  private static final Map<Class<?>, Object> DEFAULTS =
-      Map.of(boolean.class, false, List.class, List.of(), Map.class, Map.of());
+  /** The types whose parameters are false or empty if omitted. Others are null or required. */
+  private static final Set<Class<?>> WITH_DEFAULT = Set.of(boolean.class, List.class, Map.class);
+
+  private static final ObjectMapper BINDER =
+      JsonMapper.builder()
+          .annotationIntrospector(new NullRules())
+          .addModule(new SimpleModule().setDeserializerModifier(new ScalarRules()))
+          .build();
 
   private HttpParameterBinder() {}
 
@@ -59,7 +78,18 @@ final class HttpParameterBinder {
         values.set(component.getName(), fromText(component, texts));
       }
     }
-    return type.cast(toRecord("", type, values));
+    // Jackson would report the field that a typo leaves missing, rather than the typo.
+    requireKnown("", type, values::fieldNames);
+    try {
+      return BINDER.treeToValue(values, type);
+    } catch (MismatchedInputException e) {
+      throw explain(e);
+    } catch (JsonProcessingException e) {
+      // A record's constructor may reject a value.
+      throw e.getCause() instanceof ConsoleException rejection
+          ? rejection
+          : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
+    }
   }
 
   /**
@@ -68,19 +98,16 @@ final class HttpParameterBinder {
    * @param prefix the path of a nested record in the request, for the error message
    */
   static void requireKnown(String prefix, Class<?> type, Iterable<String> parameters) {
-    List<String> names =
-        Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
     for (String parameter : parameters) {
-      if (!names.contains(parameter)) {
-        throw ConsoleException.badRequest(
-            prefix + parameter + " is not a known field. The fields are " + names + ".");
+      if (!names(type).contains(parameter)) {
+        throw ConsoleException.badRequest(prefix + parameter + notKnown(type));
       }
     }
   }
 
   /** Returns whether the HTTP parameter for this Java record component is required. */
   static boolean isRequired(RecordComponent component) {
-    return !DEFAULTS.containsKey(component.getType()) && !isNullable(component);
+    return !WITH_DEFAULT.contains(component.getType()) && !isNullable(component);
   }
 
   static boolean isNullable(RecordComponent component) {
@@ -92,8 +119,11 @@ final class HttpParameterBinder {
     if (type == Map.class) {
       return keyValueLines(component.getName(), texts.get(0));
     }
-    Type element = type == List.class ? lastTypeArgument(component.getGenericType()) : type;
-    if (element instanceof Class<?> elementClass && elementClass.isRecord()) {
+    Class<?> element =
+        type == List.class
+            ? BINDER.constructType(component.getGenericType()).getContentType().getRawClass()
+            : type;
+    if (element.isRecord()) {
       return parse(component.getName(), texts.get(0));
     }
     if (type != List.class) {
@@ -137,62 +167,32 @@ final class HttpParameterBinder {
     }
   }
 
-  /** Converts the value of the parameter {@code name} to the given Java type. */
-  private static Object convert(String name, Type type, JsonNode value) {
-    if (type instanceof Class<?> plain) {
-      if (plain.isRecord()) {
-        require(value.isObject(), name, "an object");
-        return toRecord(name + ".", plain, value);
+  private static ConsoleException explain(MismatchedInputException e) {
+    List<String> names = new ArrayList<>();
+    boolean isElement = false;
+    for (JsonMappingException.Reference step : e.getPath()) {
+      isElement = step.getFieldName() == null || step.getFrom() instanceof Map;
+      if (!isElement) {
+        names.add(step.getFieldName());
       }
-      Object scalar =
-          value.isValueNode() && !value.isNull() ? toScalar(plain, value.asText()) : null;
-      require(scalar != null, name, expectation(plain));
-      return Objects.requireNonNull(scalar);
     }
-    Type elementType = lastTypeArgument(type);
-    if (((ParameterizedType) type).getRawType() == List.class) {
-      require(value.isArray(), name, "a list");
-      List<Object> list = new ArrayList<>();
-      for (JsonNode element : value) {
-        list.add(convert(name, elementType, element));
-      }
-      return list;
+    String problem;
+    if (e instanceof UnrecognizedPropertyException unknown) {
+      problem = notKnown(unknown.getReferringClass());
+    } else if (e instanceof InvalidNullException && !isElement) {
+      problem = " is required.";
+    } else {
+      problem = " must be " + expectation(e.getTargetType()) + ".";
     }
-    require(value.isObject(), name, "an object");
-    Map<String, Object> map = new LinkedHashMap<>();
-    for (Map.Entry<String, JsonNode> entry : value.properties()) {
-      map.put(entry.getKey(), convert(name, elementType, entry.getValue()));
-    }
-    return map;
+    return ConsoleException.badRequest(String.join(".", names) + problem);
   }
 
-  private static Object toRecord(String prefix, Class<?> type, JsonNode values) {
-    RecordComponent[] components = type.getRecordComponents();
-    requireKnown(prefix, type, values::fieldNames);
-    Class<?>[] types = new Class<?>[components.length];
-    @Nullable Object[] arguments = new Object[components.length];
-    for (int i = 0; i < components.length; i++) {
-      RecordComponent component = components[i];
-      String name = component.getName();
-      types[i] = component.getType();
-      if (values.hasNonNull(name)) {
-        arguments[i] = convert(prefix + name, component.getGenericType(), values.get(name));
-      } else if (isRequired(component)) {
-        throw ConsoleException.badRequest(prefix + name + " is required.");
-      } else {
-        arguments[i] = DEFAULTS.get(types[i]);
-      }
-    }
-    try {
-      Constructor<?> constructor = type.getDeclaredConstructor(types);
-      constructor.setAccessible(true);
-      return constructor.newInstance(arguments);
-    } catch (ReflectiveOperationException e) {
-      // A record's constructor may reject a value.
-      throw e.getCause() instanceof ConsoleException rejection
-          ? rejection
-          : new IllegalStateException("Cannot create " + type.getSimpleName(), e);
-    }
+  private static String notKnown(Class<?> type) {
+    return " is not a known field. The fields are " + names(type) + ".";
+  }
+
+  private static List<String> names(Class<?> type) {
+    return Arrays.stream(type.getRecordComponents()).map(RecordComponent::getName).toList();
   }
 
   /** Parses a string, number, boolean or enum constant. Returns null if the text is not valid. */
@@ -229,23 +229,71 @@ final class HttpParameterBinder {
   private static String expectation(Class<?> type) {
     if (type.isEnum()) {
       return "one of " + Arrays.toString(type.getEnumConstants());
-    } else if (type == boolean.class || type == Boolean.class) {
-      return "true or false";
-    } else if (type == double.class || type == Double.class) {
-      return "a number";
     }
-    return type == String.class ? "text" : "a whole number that is not too large";
+    return switch (type.getSimpleName()) {
+      case "String" -> "text";
+      case "boolean", "Boolean" -> "true or false";
+      case "double", "Double" -> "a number";
+      case "short", "Short", "int", "Integer", "long", "Long" ->
+          "a whole number that is not too large";
+      default -> Collection.class.isAssignableFrom(type) ? "a list" : "an object";
+    };
   }
 
-  private static void require(boolean valid, String name, String expectation) {
-    if (!valid) {
-      throw ConsoleException.badRequest(name + " must be " + expectation + ".");
+  /** Tells Jackson what to do with an omitted or null parameter. No element may be null. */
+  private static final class NullRules extends NopAnnotationIntrospector {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public JsonSetter.Value findSetterInfo(Annotated member) {
+      if (!(member instanceof AnnotatedParameter parameter)) {
+        return JsonSetter.Value.empty();
+      }
+      var component = parameter.getDeclaringClass().getRecordComponents()[parameter.getIndex()];
+      Nulls omitted = WITH_DEFAULT.contains(component.getType()) ? Nulls.AS_EMPTY : Nulls.SET;
+      return JsonSetter.Value.construct(isRequired(component) ? Nulls.FAIL : omitted, Nulls.FAIL);
     }
   }
 
-  /** Returns the element type of a list, or the value type of a map. */
-  private static Type lastTypeArgument(Type type) {
-    Type[] arguments = ((ParameterizedType) type).getActualTypeArguments();
-    return arguments[arguments.length - 1];
+  /**
+   * Replaces Jackson's lenient scalars. It would read {@code version=null} as an omitted version,
+   * and so turn a conditional delete into an unconditional one.
+   */
+  private static final class ScalarRules extends BeanDeserializerModifier {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public JsonDeserializer<?> modifyDeserializer(
+        DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> standard) {
+      return bean.isRecordType() ? standard : new Scalar(bean.getBeanClass());
+    }
+
+    @Override
+    public JsonDeserializer<?> modifyEnumDeserializer(
+        DeserializationConfig config,
+        JavaType type,
+        BeanDescription bean,
+        JsonDeserializer<?> standard) {
+      return new Scalar(type.getRawClass());
+    }
+  }
+
+  private static final class Scalar extends JsonDeserializer<Object> {
+    private final Class<?> type;
+
+    Scalar(Class<?> type) {
+      this.type = type;
+    }
+
+    @Override
+    public Object deserialize(JsonParser in, DeserializationContext context) throws IOException {
+      Object value = in.currentToken().isScalarValue() ? toScalar(type, in.getText()) : null;
+      return value != null ? value : context.reportInputMismatch(type, "invalid");
+    }
+
+    @Override
+    public Object getEmptyValue(DeserializationContext context) {
+      return false;
+    }
   }
 }

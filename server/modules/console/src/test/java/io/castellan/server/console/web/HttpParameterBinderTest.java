@@ -76,6 +76,11 @@ class HttpParameterBinderTest {
     assertRejected("The name is reserved.", "{'name':'reserved'}");
     assertRejected("replicas" + wholeNumber, "{'name':'a','replicas':40000}");
     assertRejected("replicas" + wholeNumber, "{'name':'a','replicas':1.5}");
+    assertRejected("replicas" + wholeNumber, "{'name':'a','replicas':'null'}");
+    assertRejected("ranges must be an object.", "{'name':'a','ranges':[null]}");
+    assertRejected(
+        "ranges.to is not a known field. The fields are [from, share].",
+        "{'name':'a','ranges':[{'from':1,'to':2}]}");
     assertRejected("ids" + wholeNumber, "{'name':'a','ids':[null]}");
     assertRejected("ids must be a list.", "{'name':'a','ids':1}");
     assertRejected("force must be true or false.", "{'name':'a','force':'yes'}");
