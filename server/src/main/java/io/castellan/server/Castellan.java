@@ -1,5 +1,12 @@
 package io.castellan.server;
 
+import io.castellan.server.startup.ConfigCheckCommand;
+import io.castellan.server.startup.EnvVarConfigLoader;
+import io.castellan.server.startup.OpenListeners;
+import io.castellan.server.startup.ReadyFile;
+import io.castellan.server.startup.ServerCommandLineOptions;
+import io.castellan.server.startup.ServerConfig;
+import io.castellan.server.storage.StorageException;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.metrics.CastellanVersion;
@@ -133,11 +140,15 @@ public final class Castellan {
     for (String line : config.warnings()) {
       log.warn("{}", line);
     }
-    for (String line : UnauthenticatedListenerDetector.of(config)) {
+    for (String line : OpenListeners.warnings(config)) {
       log.warn("{}", line);
     }
     if (fromEnv != null) {
-      fromEnv.prepareStart(log);
+      try {
+        fromEnv.prepareStart(log);
+      } catch (IOException | StorageException e) {
+        throw new StartException(e);
+      }
     }
     CompletableFuture<Optional<Node>> started = new CompletableFuture<>();
     AtomicBoolean interrupted = new AtomicBoolean();

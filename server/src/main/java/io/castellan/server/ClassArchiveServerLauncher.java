@@ -1,5 +1,6 @@
 package io.castellan.server;
 
+import io.castellan.server.startup.ServerCommandLineOptions;
 import java.util.List;
 import java.util.Objects;
 

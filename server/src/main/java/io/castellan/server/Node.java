@@ -1,5 +1,13 @@
 package io.castellan.server;
 
+import io.castellan.server.service.BrokerService;
+import io.castellan.server.service.ConsoleService;
+import io.castellan.server.service.QuorumService;
+import io.castellan.server.service.Service;
+import io.castellan.server.service.ZooKeeperService;
+import io.castellan.server.startup.ServerConfig;
+import io.castellan.server.startup.SyncStatusFile;
+import java.util.function.Supplier;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
@@ -38,8 +46,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running Castellan server, with a ZooKeeper side, a Kafka side or both. Starts the components
- * in order and closes them in reverse order.
+ * One running Castellan server, with a ZooKeeper side, a Kafka side or both. Starts its {@link
+ * Service services} in order and closes them in reverse order.
  *
  * <p>A fatal failure, such as a failed disk or a broken invariant, stops the node and completes
  * {@link #failure}. The JVM keeps running.
@@ -49,25 +57,18 @@ import org.slf4j.LoggerFactory;
 public final class Node implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Node.class);
 
-  /** Initial delay before restarting a broker whose log directories have all failed. */
-  private static final long BROKER_RESTART_BACKOFF_MS = 5_000;
-
   /** Exit code after a disk failure or a broken invariant, as in Apache's servers. */
   private static final int EXIT_FAILED = 1;
 
-  /**
-   * Host names treated as this machine. Any other name counts as remote, even if it resolves
-   * locally.
-   */
-  private static final Set<String> LOOPBACK_NAMES = Set.of("localhost", "127.0.0.1", "::1");
+  private final ServerConfig config;
+  private final ConsoleService console;
+  private final @Nullable BrokerService brokerService;
+
+  /** The services besides the console, in the order in which they start. */
+  private final List<Service> servers = new ArrayList<>();
 
   private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
-  private final StartupSummary summary = new StartupSummary();
-  private volatile @Nullable ZooKeeperServer zooKeeperServer;
-  private @Nullable MetadataQuorum metadataQuorum;
-  private volatile @Nullable BrokerSupervisor brokerSupervisor;
-  private volatile @Nullable KafkaBroker unsupervisedBroker;
-  private @Nullable EmbeddedWebConsole console;
+  private final List<String> summary = new ArrayList<>();
 
   private final boolean haltsOnFailure;
   private final CompletableFuture<Throwable> stoppedByFailure = new CompletableFuture<>();
@@ -81,8 +82,29 @@ public final class Node implements AutoCloseable {
   private @Nullable Thread startingThread = Thread.currentThread();
   private @Nullable IllegalStateException fatalFailure;
 
-  private Node(boolean haltsOnFailure) {
+  private Node(ServerConfig config, boolean haltsOnFailure) {
+    this.config = config;
     this.haltsOnFailure = haltsOnFailure;
+    Supplier<@Nullable ZooKeeperServer> zooKeeper = () -> null;
+    QuorumService quorum = null;
+    if (config.kraft() != null) {
+      quorum = add(new QuorumService(config.kraft(), this::onLaneFailure));
+      zooKeeper = quorum::server;
+    } else if (config.zooKeeper() != null) {
+      zooKeeper = add(new ZooKeeperService(config.zooKeeper(), this::onLaneFailure))::server;
+    }
+    brokerService =
+        config.broker() == null
+            ? null
+            : add(new BrokerService(config, zooKeeper, quorum, this::onLaneFailure, this::onAllLogDirsOffline));
+    String defaultListener =
+        haltsOnFailure ? System.getProperty(ConsoleService.DEFAULT_LISTENER_PROPERTY) : null;
+    console = new ConsoleService(config, defaultListener, this::broker, zooKeeper);
+  }
+
+  private <T extends Service> T add(T server) {
+    servers.add(server);
+    return server;
   }
 
   /**
@@ -96,7 +118,7 @@ public final class Node implements AutoCloseable {
    */
   public static Node start(@Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker)
       throws Exception {
-    return new Node(false).startOrClose(zooKeeper, broker, null);
+    return new Node(new ServerConfig(zooKeeper, broker, null, List.of()), false).startOrClose();
   }
 
   /**
@@ -108,7 +130,7 @@ public final class Node implements AutoCloseable {
    * @throws Exception if the controllers reject the node, or startup fails for any other reason
    */
   public static Node start(KraftConfig config) throws Exception {
-    return new Node(false).startOrClose(null, config.broker(), config);
+    return new Node(new ServerConfig(null, config.broker(), config, List.of()), false).startOrClose();
   }
 
   /**
@@ -116,15 +138,13 @@ public final class Node implements AutoCloseable {
    * 1. Use it when the process runs nothing but this node.
    */
   static Node startHaltingOnFailure(ServerConfig config) throws Exception {
-    return new Node(true).startOrClose(config.zooKeeper(), config.broker(), config.kraft());
+    return new Node(config, true).startOrClose();
   }
 
-  private Node startOrClose(
-      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker, @Nullable KraftConfig kraft)
-      throws Exception {
+  private Node startOrClose() throws Exception {
     Exception startFailure = null;
     try {
-      startComponents(zooKeeper, broker, kraft);
+      startServices();
     } catch (IOException | StorageException | BrokerClusterJoinException e) {
       startFailure = new StartException(e);
     } catch (Exception e) {
@@ -146,33 +166,17 @@ public final class Node implements AutoCloseable {
     return this;
   }
 
-  private synchronized void startComponents(
-      @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker, @Nullable KraftConfig kraft)
-      throws Exception {
-    ZooCfg member = kraft == null ? zooKeeper : kraft.zooKeeper();
-    prepareNativeLibraries(member, broker);
+  private synchronized void startServices() throws Exception {
+    prepareNativeLibraries(config.localZooKeeper(), config.broker());
     // Start the web console first and close it last, so that health checks are answered during
     // startup and shutdown.
-    EmbeddedWebConsole nodeConsole =
-        resources.add(
-            new EmbeddedWebConsole(
-                new ServerConfig(zooKeeper, broker, kraft, List.of()),
-                this::broker,
-                () -> zooKeeperServer));
-    console = nodeConsole;
-    nodeConsole.start(
-        haltsOnFailure ? System.getProperty(EmbeddedWebConsole.DEFAULT_LISTENER_PROPERTY) : null);
-    if (kraft != null) {
-      metadataQuorum = resources.add(MetadataQuorum.start(kraft, this::onLaneFailure));
-      zooKeeperServer = metadataQuorum.server();
-    } else if (zooKeeper != null) {
-      startZooKeeper(zooKeeper);
+    resources.add(console).start();
+    for (Service server : servers) {
+      resources.add(server).start();
+      summary.addAll(server.summary());
     }
-    if (broker != null) {
-      startBroker(broker, member != null && member.ensemble() != null);
-    }
-    summary.addConsole(nodeConsole.url());
-    nodeConsole.onStarted();
+    summary.addAll(console.summary());
+    console.onStarted();
   }
 
   /**
@@ -195,130 +199,26 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  private static void loadLibrary(Compression codec) {
-    if (codec == Compression.SNAPPY) {
-      BundledNativeLibraryLoader.requireSnappy();
-    } else {
-      BundledNativeLibraryLoader.requireZstd();
-    }
-  }
-
-  /** Starts ZooKeeper: storage, data tree, sessions and finally the client listener. */
-  private void startZooKeeper(ZooCfg config) throws Exception {
-    int eventLoops = ZkThreadCounts.eventLoops(config.settings());
-    LOG.info(
-        "Starting ZooKeeper dataDir={} clientPort={} eventLoops={}",
-        config.disk().dataDir(),
-        config.listener().port(),
-        eventLoops);
-    NettyTransport transport = resources.add(NettyTransport.open("zk-io", eventLoops));
-    zooKeeperServer =
-        resources.add(ZooKeeperServer.start(config, transport, Clock.SYSTEM, this::onLaneFailure));
-    summary.addZooKeeper(config, zooKeeperServer.address(), zooKeeperServer.secureAddress());
-  }
-
-  /**
-   * Starts the broker: logs, ZooKeeper session, controller and finally the listeners.
-   *
-   * @param supervised whether this process also runs a ZooKeeper ensemble member. If so, the broker
-   *     waits indefinitely for a ZooKeeper quorum. Also, if all log directories fail, the broker
-   *     stops but the process keeps running
-   */
-  private void startBroker(BrokerConfig config, boolean supervised) throws Exception {
-    LOG.info(
-        "Starting the broker logDirs={} listeners={}",
-        config.logs().dirs(),
-        config.listeners().listeners());
-    Compression.setLibraryLoader(Node::loadLibrary);
-    if (supervised) {
-      BrokerConfig waitingConfig = config.waitingForZooKeeper();
-      BrokerSupervisor supervisor =
-          new BrokerSupervisor(
-              onAllLogDirsOffline -> newBroker(waitingConfig, onAllLogDirsOffline),
-              BROKER_RESTART_BACKOFF_MS,
-              this::onLaneFailure);
-      supervisor.start();
-      brokerSupervisor = resources.add(supervisor);
-      summary.addBroker(config, supervisor.broker());
-    } else {
-      unsupervisedBroker = resources.add(newBroker(config, this::onAllLogDirsOffline));
-      summary.addBroker(config, unsupervisedBroker);
-    }
-  }
-
-  private KafkaBroker newBroker(BrokerConfig config, Runnable onAllLogDirsOffline)
-      throws Exception {
-    MetadataQuorum quorum = metadataQuorum;
-    if (quorum != null) {
-      return KafkaBroker.start(
-          config,
-          ZkBrokerLifecycle.connector(quorum::zkServers),
-          quorum.describer(),
-          Clock.SYSTEM,
-          this::onLaneFailure,
-          onAllLogDirsOffline);
-    }
-    return KafkaBroker.start(
-        MisparsedZkChrootDetector.resolveChroot(
-            config, transport -> zkServers(transport, config.zooKeeper())),
-        ZkBrokerLifecycle.connector(transport -> zkServers(transport, config.zooKeeper())),
-        Clock.SYSTEM,
-        this::onLaneFailure,
-        onAllLogDirsOffline);
-  }
-
-  /**
-   * Chooses the transport for the broker's ZooKeeper client. The client connects in process if
-   * zookeeper.connect names only the ZooKeeper server in this JVM, and over TCP otherwise.
-   */
-  private ZkClientConnectionConfig zkServers(NettyTransport transport, ZooKeeperConnect connect) {
-    List<HostPort> servers = connect.servers();
-    ZooKeeperServer localServer = zooKeeperServer;
-    if (localServer != null
-        && servers.size() == 1
-        && isLocalServer(servers.get(0), localServer.address())) {
-      return ZkClientConnectionConfig.inProcess(
-          localServer.localEventLoops(), localServer.localAddress());
-    }
-    return ZkClientConnectionConfig.tcp(
-        transport.withSecurity(
-            connect.tls() == null
-                ? ChannelSecurityInitializer.NONE
-                : TlsContext.open(connect.tls()).clientSecurity()),
-        servers.stream()
-            .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
-            .toList());
-  }
-
-  private static boolean isLocalServer(HostPort server, InetSocketAddress bound) {
-    InetAddress address = bound.getAddress();
-    return server.port() == bound.getPort()
-        && LOOPBACK_NAMES.contains(server.host())
-        && (address.isAnyLocalAddress() || address.isLoopbackAddress());
-  }
-
   /** Returns log lines that say where clients connect and where the data is, as of startup. */
   List<String> startupSummary() {
-    return summary.lines();
+    return List.copyOf(summary);
   }
 
   /** Keeps the node's status in a file beside the ready file, until the node is closed. */
   synchronized void publishStatus(Path readyFile) {
-    if (console != null) {
-      resources.add(SyncStatusFile.start(readyFile, console::reasonNotInSync));
-    }
+    resources.add(SyncStatusFile.start(readyFile, console::reasonNotInSync));
   }
 
   /** Returns whether the broker is down after a disk failure while ZooKeeper keeps serving. */
   boolean hasFailed() {
-    return brokerSupervisor != null && brokerSupervisor.hasFailed();
+    return brokerService != null && brokerService.hasFailed();
   }
 
   /**
    * Returns the running broker, or null if the node has none or its log directories have failed.
    */
   @Nullable KafkaBroker broker() {
-    return brokerSupervisor != null ? brokerSupervisor.broker() : unsupervisedBroker;
+    return brokerService == null ? null : brokerService.broker();
   }
 
   /**
@@ -339,12 +239,10 @@ public final class Node implements AutoCloseable {
     }
   }
 
-  /** Closes all started components in reverse order, continuing if one of them fails to close. */
+  /** Closes all started services in reverse order, continuing if one of them fails to close. */
   @Override
   public synchronized void close() {
-    if (console != null) {
-      console.onStopping();
-    }
+    console.onStopping();
     resources.close();
   }
 

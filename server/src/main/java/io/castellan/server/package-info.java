@@ -1,6 +1,6 @@
 /**
- * The server's entry point ({@link io.castellan.server.Castellan}) and the class that wires its
- * components together ({@link io.castellan.server.Node}). Start reading there.
+ * The server's entry point ({@link io.castellan.server.Castellan}) and the class that starts and
+ * stops its services ({@link io.castellan.server.Node}). Start reading there.
  */
 @NullMarked
 package io.castellan.server;

@@ -100,23 +100,6 @@ class NodeTest {
   }
 
   @Test
-  void startupSummaryListsZooKeeperTlsPortOnlyOnce() {
-    InetSocketAddress plain = new InetSocketAddress(InetAddress.getLoopbackAddress(), 2181);
-    InetSocketAddress secure = new InetSocketAddress(InetAddress.getLoopbackAddress(), 2281);
-    StartupSummary both = new StartupSummary();
-    StartupSummary tlsOnly = new StartupSummary();
-
-    both.addZooKeeper(zooKeeper(2181), plain, secure);
-    tlsOnly.addZooKeeper(zooKeeper(2181), secure, secure);
-
-    assertEquals(
-        "ZooKeeper clients can connect to localhost:2181, or to localhost:2281 with TLS",
-        both.lines().get(0));
-    assertEquals(
-        "ZooKeeper clients can connect to localhost:2281 with TLS", tlsOnly.lines().get(0));
-  }
-
-  @Test
   void startupFailureHasOneLineMessageAndReleasesResources() throws Exception {
     int port = FreePorts.free();
     BrokerConfig config = broker("localhost:" + port, "logs");

@@ -18,6 +18,8 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
+import com.tngtech.archunit.library.dependencies.SliceAssignment;
+import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.castellan.server.Castellan;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.main.ConsoleMain;
@@ -78,6 +80,21 @@ class ArchitectureTest {
    * named {@code Example} in the given subpackage of {@code io.castellan}.
    */
   record Example(String packageName, String body) {}
+
+  /** Makes a slice of each top-level class in the root package, with its nested classes. */
+  private static final class RootClasses implements SliceAssignment {
+    @Override
+    public SliceIdentifier getIdentifierOf(JavaClass type) {
+      return type.getPackageName().equals(ROOT + "server")
+          ? SliceIdentifier.of(type.getName().replaceFirst("\\$.*", ""))
+          : SliceIdentifier.ignore();
+    }
+
+    @Override
+    public String getDescription() {
+      return "the classes of the root package";
+    }
+  }
 
   @Test
   void rulesSeeAllModulesAndCallsInsideLambdas() {
@@ -193,6 +210,11 @@ class ArchitectureTest {
             List.of(
                 new Example("server.net", ROOT + "server.lane.Example lane;"),
                 new Example("server.lane", ROOT + "server.net.Example net;"))),
+        new Rule(
+            "the classes of the root package have no cycles",
+            slices().assignedFrom(new RootClasses()).should().beFreeOfCycles(),
+            "server",
+            "Other other; } class Other { Example example;"),
         new Rule(
             "Apache Kafka and ZooKeeper are test dependencies only",
             noClasses()

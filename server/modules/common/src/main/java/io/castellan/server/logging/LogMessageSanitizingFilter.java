@@ -59,12 +59,12 @@ final class LogMessageSanitizingFilter extends TurboFilter implements LoggerCont
   static final List<String> UNLIMITED =
       List.of(
           "org.apache.zookeeper.audit.",
-          SERVER + "BrokerSupervisor",
           SERVER + "Castellan",
           SERVER + "Node",
           SERVER + "config.",
           SERVER + "derived.",
           SERVER + "lifecycle.",
+          SERVER + "service.",
           SERVER + "storage.",
           SERVER + "kafka.broker.HangingTransactionDetector",
           SERVER + "kafka.broker.LogConfigResolver",

@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
@@ -18,7 +18,7 @@ import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /** Finds the listeners that other machines can use without authenticating. */
-final class UnauthenticatedListenerDetector {
+public final class OpenListeners {
   private static final String CLIENT_PORT = "The ZooKeeper client port";
   private static final String KAFKA_LISTENER = "The Kafka listener ";
 
@@ -34,14 +34,14 @@ final class UnauthenticatedListenerDetector {
 
   private final List<Open> found = new ArrayList<>();
 
-  private UnauthenticatedListenerDetector() {}
+  private OpenListeners() {}
 
   /**
    * Returns the warnings about the listeners, including controller listeners, that other machines
    * can use without authenticating.
    */
-  static List<String> of(ServerConfig config) {
-    UnauthenticatedListenerDetector open = new UnauthenticatedListenerDetector();
+  public static List<String> warnings(ServerConfig config) {
+    OpenListeners open = new OpenListeners();
     if (config.kraft() != null) {
       open.addListeners(
           "The controller listener ", config.kraft().node().listeners().asListenerSettings());
@@ -56,11 +56,11 @@ final class UnauthenticatedListenerDetector {
     if (broker != null) {
       open.addListeners(KAFKA_LISTENER, broker.listeners());
     }
-    return open.warnings();
+    return open.describe();
   }
 
   /** The ports for clients share one line, because one decision opens or closes them all. */
-  private List<String> warnings() {
+  private List<String> describe() {
     List<Open> forClients =
         found.stream()
             .filter(

@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.SYNC;
@@ -14,7 +14,6 @@ import io.castellan.server.config.env.ServerConfigFromEnvVars;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.logging.LoggerLevelManager;
 import io.castellan.server.storage.DurableFileOps;
-import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /** Loads the config for {@code --from-env}, with errors and warnings that name the variables. */
-final class EnvVarConfigLoader {
+public final class EnvVarConfigLoader {
   private final ServerConfigFromEnvVars variables;
   private final ServerConfig config;
 
@@ -53,7 +52,7 @@ final class EnvVarConfigLoader {
    * Loads the config from the environment, looking for mounted volumes under the real file system
    * root.
    */
-  static EnvVarConfigLoader load(
+  public static EnvVarConfigLoader load(
       ServerCommandLineOptions commandLine,
       Map<String, String> environment,
       Map<String, String> systemProperties) {
@@ -110,7 +109,7 @@ final class EnvVarConfigLoader {
     report.withoutEffectLines().forEach(line -> warnings.add(variables.withSources(line)));
   }
 
-  ServerConfig config() {
+  public ServerConfig config() {
     return config;
   }
 
@@ -131,30 +130,26 @@ final class EnvVarConfigLoader {
 
   /**
    * Logs the effective config, applies the configured log level and creates files such as myid. The
-   * logger of Castellan's main class stays at INFO, because scripts wait for its startup messages.
+   * given logger stays at INFO, because scripts wait for its startup messages.
    */
-  void prepareStart(Logger log) throws StartException {
+  public void prepareStart(Logger log) throws IOException {
     describe()
         .forEach(line -> log.info("Effective config from the environment variables, for {}", line));
     writeFiles();
     String level = variables.logLevel();
     if (level != null && System.getProperty("castellan.log.level") == null) {
       LoggerLevelManager.set(LoggerLevelManager.ROOT, level);
-      LoggerLevelManager.set(Castellan.class.getName(), "INFO");
+      LoggerLevelManager.set(log.getName(), "INFO");
     }
   }
 
   /** Creates the files that the config needs in the data directories, such as myid. */
-  void writeFiles() throws StartException {
-    try {
-      for (Map.Entry<Path, String> entry : variables.setup().files().entrySet()) {
-        Path file = entry.getKey().toAbsolutePath();
-        DurableFileOps.createDirectory(file.resolveSibling(""));
-        Files.writeString(file, entry.getValue(), CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
-        DurableFileOps.fsyncParent(file);
-      }
-    } catch (IOException | StorageException e) {
-      throw new StartException(e);
+  void writeFiles() throws IOException {
+    for (Map.Entry<Path, String> entry : variables.setup().files().entrySet()) {
+      Path file = entry.getKey().toAbsolutePath();
+      DurableFileOps.createDirectory(file.resolveSibling(""));
+      Files.writeString(file, entry.getValue(), CREATE, WRITE, TRUNCATE_EXISTING, SYNC);
+      DurableFileOps.fsyncParent(file);
     }
   }
 }

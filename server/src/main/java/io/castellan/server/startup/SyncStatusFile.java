@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * that have neither a port to ask nor credentials. Its one line is {@code in sync}, or the reason
  * why the node is not. It is valid only while the ready file exists. Owned by its lane.
  */
-final class SyncStatusFile implements AutoCloseable {
+public final class SyncStatusFile implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(SyncStatusFile.class);
   private static final int INTERVAL_MS = 250;
 
@@ -38,7 +38,7 @@ final class SyncStatusFile implements AutoCloseable {
   }
 
   /** Writes the status and keeps it current. Call it before the ready file is created. */
-  static SyncStatusFile start(Path readyFile, Supplier<@Nullable String> reasonNotInSync) {
+  public static SyncStatusFile start(Path readyFile, Supplier<@Nullable String> reasonNotInSync) {
     SyncStatusFile status = new SyncStatusFile(Path.of(readyFile + ".status"), reasonNotInSync);
     status.write();
     status.lane.execute(status::repeat);

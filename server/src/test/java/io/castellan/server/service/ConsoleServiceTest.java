@@ -1,10 +1,11 @@
-package io.castellan.server;
+package io.castellan.server.service;
 
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.startup.ServerConfig;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -12,13 +13,14 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the start of a node whose console port is in use by another process. */
-class EmbeddedWebConsoleTest {
+class ConsoleServiceTest {
   @TempDir Path directory;
   private ServerSocket otherProcess;
   private String takenAddress;
@@ -36,27 +38,29 @@ class EmbeddedWebConsoleTest {
 
   @Test
   void nodeStartsWithoutConsoleIfTheDefaultPortIsTaken() throws IOException {
-    try (EmbeddedWebConsole console = console(Map.of())) {
-      console.start(takenAddress);
+    try (ConsoleService console = console(Map.of(), takenAddress)) {
+      console.start();
 
-      assertNull(console.url());
+      assertTrue(console.summary().get(0).startsWith("The web console is off"));
     }
   }
 
   @Test
   void startFailsIfTheConfiguredPortIsTaken() {
-    try (EmbeddedWebConsole console = console(Map.of("castellan.console.listener", takenAddress))) {
-      IOException failure = assertThrows(IOException.class, () -> console.start(null));
+    try (ConsoleService console =
+        console(Map.of("castellan.console.listener", takenAddress), null)) {
+      IOException failure = assertThrows(IOException.class, console::start);
 
       assertTrue(failure.toString().contains(takenAddress), failure.toString());
     }
   }
 
-  private EmbeddedWebConsole console(Map<String, String> consoleKeys) {
+  private ConsoleService console(
+      Map<String, String> consoleKeys, @Nullable String defaultListener) {
     Map<String, String> zooCfg = new HashMap<>(consoleKeys);
     zooCfg.put("dataDir", directory.toString());
     zooCfg.put("clientPort", Integer.toString(FreePorts.free()));
     ServerConfig config = new ServerConfig(ZooCfg.of(zooCfg, Map.of()), null, null, List.of());
-    return new EmbeddedWebConsole(config, () -> null, () -> null);
+    return new ConsoleService(config, defaultListener, () -> null, () -> null);
   }
 }

@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.config.ConfigException;
 import java.nio.file.Path;
@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param fromEnv whether the config comes from environment variables instead of files
  * @param overrides {@code key=value} pairs that override server.properties
  */
-record ServerCommandLineOptions(
+public record ServerCommandLineOptions(
     @Nullable Path zooCfg,
     @Nullable Path serverProperties,
     boolean fromEnv,
@@ -26,7 +26,7 @@ record ServerCommandLineOptions(
    *
    * @throws ConfigException naming the invalid argument
    */
-  static ServerCommandLineOptions parse(List<String> arguments) {
+  public static ServerCommandLineOptions parse(List<String> arguments) {
     Path zooCfg = null;
     Path serverProperties = null;
     boolean fromEnv = false;

@@ -1,7 +1,8 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.KeyReport;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.Settings;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *     ZooKeeper server's config, so {@code zooKeeper} is then null
  * @param warnings the lines to log at startup, each starting with the source that it is about
  */
-record ServerConfig(
+public record ServerConfig(
     @Nullable ZooCfg zooKeeper,
     @Nullable BrokerConfig broker,
     @Nullable KraftConfig kraft,
@@ -36,7 +37,7 @@ record ServerConfig(
    *
    * @throws ConfigException with a one-line message that names the file or key
    */
-  static ServerConfig load(
+  public static ServerConfig load(
       ServerCommandLineOptions commandLine,
       Map<String, String> environment,
       Map<String, String> systemProperties) {
@@ -85,6 +86,22 @@ record ServerConfig(
     }
     KraftConfig config = KraftConfig.of(settings, environment);
     return new ServerConfig(null, config.broker(), config, warnings);
+  }
+
+  /** Returns the config of this node's ZooKeeper server, also if it is a controller's. */
+  public @Nullable ZooCfg localZooKeeper() {
+    return kraft == null ? zooKeeper : kraft.zooKeeper();
+  }
+
+  /**
+   * Returns the web console's config, or null if the console is not enabled.
+   *
+   * @throws ConfigException naming the key that is invalid
+   */
+  public @Nullable ConsoleConfig console(@Nullable String defaultListener) {
+    return kraft == null
+        ? ConsoleConfig.ofServer(zooKeeper, broker, defaultListener)
+        : ConsoleConfig.ofKraftNode(kraft.settings(), broker, defaultListener);
   }
 
   /**

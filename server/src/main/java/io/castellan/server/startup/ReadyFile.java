@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Endpoint;
@@ -12,10 +12,11 @@ import org.jspecify.annotations.Nullable;
  * HOST PORT}. The container's health check script reads this file instead of parsing the
  * configuration.
  */
-final class ReadyFile {
+public final class ReadyFile {
   private ReadyFile() {}
 
-  static String contents(long pid, @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
+  public static String contents(
+      long pid, @Nullable ZooCfg zooKeeper, @Nullable BrokerConfig broker) {
     StringBuilder text = new StringBuilder().append(pid).append('\n');
     if (zooKeeper != null && zooKeeper.listener().port() >= 0) {
       append(text, "ZooKeeper", false, zooKeeper.listener().host(), zooKeeper.listener().port());

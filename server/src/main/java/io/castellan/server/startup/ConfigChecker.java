@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
@@ -67,7 +67,7 @@ final class ConfigChecker {
         ZkClientSaslLoginLoader.check();
       }
     }
-    ConsoleConfig console = EmbeddedWebConsole.configOf(config, null);
+    ConsoleConfig console = config.console(null);
     if (console != null) {
       open(console.tls());
     }

@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.service;
 
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.lane.Clock;

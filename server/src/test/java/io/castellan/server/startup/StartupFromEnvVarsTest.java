@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import static io.castellan.server.config.env.FakeContainer.variables;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.FreePorts;
+import io.castellan.server.Node;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.FakeContainer;
 import io.castellan.server.config.kraft.KraftConfig;

@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.startup;
 
 import io.castellan.server.config.ConfigException;
 import java.util.ArrayList;
@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Map;
 
 /** {@code castellan check}: validates the config of {@code castellan run} without starting. */
-final class ConfigCheckCommand {
+public final class ConfigCheckCommand {
   private ConfigCheckCommand() {}
 
   /**
@@ -14,7 +14,7 @@ final class ConfigCheckCommand {
    *
    * @throws ConfigException with a one-line message that names the file, key or variable
    */
-  static List<String> run(
+  public static List<String> run(
       ServerCommandLineOptions commandLine,
       Map<String, String> environment,
       Map<String, String> systemProperties) {
@@ -35,7 +35,7 @@ final class ConfigCheckCommand {
     if (config.broker() != null) {
       ConfigChecker.checkBrokerId(config.broker());
     }
-    warnings.addAll(UnauthenticatedListenerDetector.of(config));
+    warnings.addAll(OpenListeners.warnings(config));
     warnings.forEach(warning -> lines.add("Warning: " + warning));
     lines.add(
         "The configuration is valid"

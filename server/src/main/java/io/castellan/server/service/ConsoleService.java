@@ -1,4 +1,4 @@
-package io.castellan.server;
+package io.castellan.server.service;
 
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.config.BrokerConfig;
@@ -6,7 +6,6 @@ import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.common.KafkaAcl;
 import io.castellan.server.console.common.LocalServerStatusProvider;
@@ -16,6 +15,7 @@ import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.metrics.ServerMetricsReader;
+import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.zk.protocol.net.FourLetterWord;
 import java.io.IOException;
@@ -36,16 +36,17 @@ import org.slf4j.LoggerFactory;
  * Runs the web console of a node, and gives it the readiness, metrics and addresses of the node's
  * servers. Thread-safe.
  */
-final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(EmbeddedWebConsole.class);
+public final class ConsoleService implements Service, LocalServerStatusProvider {
+  private static final Logger log = LoggerFactory.getLogger(ConsoleService.class);
 
   /**
    * The system property with the web console's listener address, used if the config sets none. The
    * start scripts set it when they run the sample config.
    */
-  static final String DEFAULT_LISTENER_PROPERTY = "castellan.console.default.listener";
+  public static final String DEFAULT_LISTENER_PROPERTY = "castellan.console.default.listener";
 
   private final ServerConfig config;
+  private final @Nullable String defaultListener;
   private final Supplier<@Nullable KafkaBroker> runningBroker;
   private final Supplier<@Nullable ZooKeeperServer> runningZooKeeper;
   private volatile @Nullable String transition = "the server is starting";
@@ -54,41 +55,33 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
   /**
    * Creates a console that is not listening yet.
    *
+   * @param defaultListener where to listen if the config does not say, or null to stay off then
    * @param runningBroker returns null while no broker is running
    * @param runningZooKeeper returns null while no ZooKeeper server is running
    */
-  EmbeddedWebConsole(
+  public ConsoleService(
       ServerConfig config,
+      @Nullable String defaultListener,
       Supplier<@Nullable KafkaBroker> runningBroker,
       Supplier<@Nullable ZooKeeperServer> runningZooKeeper) {
     this.config = config;
+    this.defaultListener = defaultListener;
     this.runningBroker = runningBroker;
     this.runningZooKeeper = runningZooKeeper;
-  }
-
-  /**
-   * Returns the console config of a node, or null if its console is not enabled.
-   *
-   * @throws ConfigException naming the key that is invalid
-   */
-  static @Nullable ConsoleConfig configOf(ServerConfig config, @Nullable String defaultListener) {
-    KraftConfig kraft = config.kraft();
-    return kraft == null
-        ? ConsoleConfig.ofServer(config.zooKeeper(), config.broker(), defaultListener)
-        : ConsoleConfig.ofKraftNode(kraft.settings(), config.broker(), defaultListener);
   }
 
   /**
    * Starts the console if it is enabled. A startup failure stops the node only if the console was
    * configured explicitly, rather than enabled by default.
    */
-  void start(@Nullable String defaultListener) throws IOException {
-    ConsoleConfig configured = configOf(config, null);
+  @Override
+  public void start() throws IOException {
+    ConsoleConfig configured = config.console(null);
     if (configured != null) {
       server = ConsoleServer.start(configured, this);
     } else if (defaultListener != null) {
       try {
-        ConsoleConfig byDefault = configOf(config, defaultListener);
+        ConsoleConfig byDefault = config.console(defaultListener);
         server = byDefault == null ? null : ConsoleServer.start(byDefault, this);
       } catch (IOException | ConfigException e) {
         log.warn(
@@ -99,17 +92,22 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
     }
   }
 
-  /** Returns the console's URL, or null if it is not listening. */
-  @Nullable String url() {
+  @Override
+  public List<String> summary() {
     ConsoleServer running = server;
-    return running == null ? null : running.url();
+    return List.of(
+        running != null
+            ? "The console is at " + running.url()
+            : "The web console is off. To turn it on, set "
+                + ConsoleConfig.LISTENER
+                + "=127.0.0.1:8048");
   }
 
-  void onStarted() {
+  public void onStarted() {
     transition = null;
   }
 
-  void onStopping() {
+  public void onStopping() {
     transition = "the server is shutting down";
   }
 
@@ -238,8 +236,7 @@ final class EmbeddedWebConsole implements LocalServerStatusProvider, AutoCloseab
 
   @Override
   public boolean hasZooKeeper() {
-    KraftConfig kraft = config.kraft();
-    return (kraft == null ? config.zooKeeper() : kraft.zooKeeper()) != null;
+    return config.localZooKeeper() != null;
   }
 
   @Override
