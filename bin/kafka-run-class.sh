@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs a class with Apache Kafka's jars and CLASSPATH; see docs/tools.md.
-# shellcheck source-path=SCRIPTDIR source=tools/launcher.sh
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/tools/launcher.sh"
+# shellcheck source-path=SCRIPTDIR source=../libexec/tools/launcher.sh
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/tools/launcher.sh"
 
 usage="USAGE: $0 [-daemon] [-name servicename] [-loggc] classname [opts]"
 script_flags=() jvm_options=() daemon="" gc_log="" name=""

@@ -2,7 +2,7 @@
 # The Kafka side alone, under the name, arguments and environment of Kafka's own script. zookeeper-server-start.sh sources this file
 # to start the ZooKeeper side in the same manner.
 set -u
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/castellan-env.sh"
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/castellan-env.sh"
 
 if [ "${castellan_side:-}" = zookeeper ]; then
   name=zookeeper file=zookeeper.properties log=zookeeper.log heap=512m samples="zoo.cfg zookeeper.properties"

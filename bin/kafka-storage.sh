@@ -3,7 +3,7 @@
 # Environment: KAFKA_OPTS is not read, because its agents and ports belong to the server. JAVA_HOME selects the JDK.
 set -u
 # shellcheck source=/dev/null
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/castellan-env.sh"
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/castellan-env.sh"
 
 find_java
 ensure_built

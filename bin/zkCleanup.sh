@@ -2,7 +2,7 @@
 # Deletes old snapshots and logs of the directories that zoo.cfg names, as ZooKeeper's own script does; beside a running server
 # or without one. Environment: ZOOCFGDIR, ZOOCFG, JVMFLAGS, CLIENT_JVMFLAGS, ZK_CLIENT_HEAP (MB), JAVA_HOME.
 set -u
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/castellan-env.sh"
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/castellan-env.sh"
 
 usage() {
   echo "Usage: $0 [--config <conf-dir>] -n count"

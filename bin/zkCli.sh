@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # ZooKeeper's command-line client. Runs Apache's tool; see docs/tools.md.
-# shellcheck source-path=SCRIPTDIR source=tools/launcher.sh
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/tools/launcher.sh"
+# shellcheck source-path=SCRIPTDIR source=../libexec/tools/launcher.sh
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/tools/launcher.sh"
 
 find_zoo_cfg ""
 select_tool zkCli.sh

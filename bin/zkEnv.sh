@@ -26,7 +26,7 @@ if [ -z "${castellan_sources_zk_env:-}" ]; then
   case ${ZOOCFG:=zoo.cfg} in */*) ;; *) ZOOCFG=$ZOOCFGDIR/$ZOOCFG ;; esac
   # shellcheck source=/dev/null
   [ ! -f "$ZOOCFGDIR/java.env" ] || . "$ZOOCFGDIR/java.env"
-  ZOO_LOG_DIR=${ZOO_LOG_DIR:-$(bash -c '. "$1" && default_log_dir' - "$ZOOBINDIR/castellan-env.sh")}
+  ZOO_LOG_DIR=${ZOO_LOG_DIR:-$(bash -c '. "$1" && default_log_dir' - "$ZOOBINDIR/../libexec/castellan-env.sh")}
   # shellcheck disable=SC2034 # For the caller.
   JAVA=${JAVA_HOME:+$JAVA_HOME/bin/}java
   CLASSPATH=$ZOOCFGDIR:$ZOOKEEPER_PREFIX/lib/castellan-server.jar:$ZOOKEEPER_PREFIX/server/target/castellan-server.jar${CLASSPATH:+:$CLASSPATH}

@@ -2,7 +2,7 @@
 # Makes the empty directories that zoo.cfg names, and the mark by which a server with db.autocreate=false starts without data,
 # with the arguments and messages of ZooKeeper's own script. Environment: ZOOCFGDIR, ZOOCFG.
 set -u
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/castellan-env.sh"
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/castellan-env.sh"
 
 usage() {
   cat <<TEXT

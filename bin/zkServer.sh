@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # The ZooKeeper side alone, under the name, arguments, environment and messages of ZooKeeper's own script.
 set -u
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/castellan-env.sh"
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/castellan-env.sh"
 
 usage() {
   cat <<TEXT

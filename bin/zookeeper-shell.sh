@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # ZooKeeper's command-line client, with the arguments and variables of Kafka's script. Runs Apache's tool; see docs/tools.md.
-# shellcheck source-path=SCRIPTDIR source=tools/launcher.sh
-. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/tools/launcher.sh"
+# shellcheck source-path=SCRIPTDIR source=../libexec/tools/launcher.sh
+. "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/../libexec/tools/launcher.sh"
 
 usage="USAGE: $0 zookeeper_host:port[/path] [-zk-tls-config-file file] [args...]"
 case ${1:-} in

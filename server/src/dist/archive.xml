@@ -17,12 +17,14 @@
         <include>conf/zoo_sample.cfg</include>
         <include>config/**</include>
         <include>docs/**</include>
+        <include>libexec/**</include>
       </includes>
       <excludes>
         <exclude>bin/castellan</exclude>
         <exclude>bin/*.sh</exclude>
         <exclude>config/docker/**</exclude>
         <exclude>config/helm/**</exclude>
+        <exclude>libexec/castellan-tools.sh</exclude>
       </excludes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>
@@ -64,6 +66,11 @@
     </fileSet>
   </fileSets>
   <files>
+    <file>
+      <source>${project.basedir}/../libexec/castellan-tools.sh</source>
+      <outputDirectory>libexec</outputDirectory>
+      <fileMode>0755</fileMode>
+    </file>
     <file>
       <source>${dist.directory}/castellan-server.jar</source>
       <outputDirectory>lib</outputDirectory>

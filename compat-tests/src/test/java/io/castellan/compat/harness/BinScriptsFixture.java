@@ -33,12 +33,13 @@ public final class BinScriptsFixture {
    */
   public static BinScriptsFixture create(Path home) {
     try {
-      Path bin = home.resolve("bin");
-      Path source = CastellanProcessLauncher.home().resolve("bin");
-      try (Stream<Path> scripts = Files.walk(source)) {
-        for (Path script : scripts.toList()) {
-          Path copy = bin.resolve(source.relativize(script));
-          Files.copy(script, copy, StandardCopyOption.COPY_ATTRIBUTES);
+      Path project = CastellanProcessLauncher.home();
+      for (String directory : List.of("bin", "libexec")) {
+        try (Stream<Path> scripts = Files.walk(project.resolve(directory))) {
+          for (Path script : scripts.toList()) {
+            Path copy = home.resolve(project.relativize(script));
+            Files.copy(script, copy, StandardCopyOption.COPY_ATTRIBUTES);
+          }
         }
       }
       Path target = home.resolve("server").resolve("target");

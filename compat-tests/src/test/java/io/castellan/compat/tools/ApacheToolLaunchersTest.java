@@ -76,7 +76,7 @@ class ApacheToolLaunchersTest {
   @TestFactory
   Stream<DynamicTest> everyToolListedInToolsTxtPrintsItsHelp() throws IOException {
     assumeTrue(CompatibilityMatrix.isFull(), "Downloads every release");
-    return Files.readAllLines(CastellanProcessLauncher.home().resolve("bin/tools/tools.txt"))
+    return Files.readAllLines(CastellanProcessLauncher.home().resolve("libexec/tools/tools.txt"))
         .stream()
         .filter(row -> !row.matches("#.*|.* renamed|(kafka-run-class|zkCli|zookeeper-shell).*"))
         .map(row -> List.of(row.split(" +")))

@@ -63,7 +63,7 @@ class ClientToolJarDownloadTest {
     scripts = RunningCliToolScript.install(dir.resolve("castellan"));
     String sha256 = HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(JAR));
     Files.writeString(
-        dir.resolve("castellan/bin/tools/kafka-4.4.0.lock"),
+        dir.resolve("castellan/libexec/tools/kafka-4.4.0.lock"),
         "jar " + sha256 + " " + JAR.length + " org.example:tool:1.0:classifier\n");
     Files.writeString(
         Files.createDirectory(dir.resolve(".m2")).resolve("settings.xml"),

@@ -24,8 +24,8 @@ record ChecksumPinnedJar(String sha256, long bytes, String coordinates) {
   }
 
   /**
-   * Returns the jar's file name in the tools directory. {@code bin/tools/launcher.sh} derives the
-   * same name. The name includes part of the jar's checksum, so different versions can share a
+   * Returns the jar's file name in the tools directory. {@code libexec/tools/launcher.sh} derives
+   * the same name. The name includes part of the jar's checksum, so different versions can share a
    * directory, and the script only has to check that the file exists.
    */
   String fileName() {

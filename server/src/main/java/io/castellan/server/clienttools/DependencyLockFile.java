@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 
 /**
  * The jars that the command-line tools of one Apache Kafka or ZooKeeper release need, as listed in
- * {@code bin/tools/<release>.lock}.
+ * {@code libexec/tools/<release>.lock}.
  *
  * <p>Maintainers edit the file's "require" and "exclude" lines. Its "jar" lines are generated from
  * those, so installing the tools never reads a POM.

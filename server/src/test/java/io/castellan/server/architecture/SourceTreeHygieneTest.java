@@ -34,6 +34,7 @@ class SourceTreeHygieneTest {
           "config",
           "docs",
           "kafka-protocol",
+          "libexec",
           "pom.xml",
           "server",
           "testkit",
@@ -174,6 +175,7 @@ class SourceTreeHygieneTest {
     String name = String.valueOf(file.getFileName());
     return name.matches(".*\\.(java|xml|sh|md|cfg|properties|keys|txt|json|html|js|css)")
         || relative(file).startsWith("bin")
+        || relative(file).startsWith("libexec")
         || relative(file).startsWith(".ci");
   }
 

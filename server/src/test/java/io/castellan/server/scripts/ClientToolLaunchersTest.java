@@ -38,14 +38,13 @@ class ClientToolLaunchersTest {
   static void install() throws IOException {
     home = dir.toRealPath().resolve("my castellan");
     Path tools = Files.createDirectories(home.resolve("tools"));
-    Path source = ShellScriptRunner.projectBin();
-    try (Stream<Path> files = Files.walk(source)) {
+    ShellScriptRunner.install(home);
+    try (Stream<Path> files = Files.list(home.resolve("libexec/tools"))) {
       for (Path file : files.toList()) {
-        Path copy = Files.copy(file, home.resolve("bin").resolve(source.relativize(file)));
         String name = String.valueOf(file.getFileName());
         if (name.endsWith(".lock")) {
           String release = name.replace(".lock", "");
-          Files.writeString(copy, "jar " + "a".repeat(64) + " 1 group:" + release + ":1\n");
+          Files.writeString(file, "jar " + "a".repeat(64) + " 1 group:" + release + ":1\n");
           Files.writeString(tools.resolve(release + "-1-" + "a".repeat(12) + ".jar"), "x");
         }
       }
@@ -172,16 +171,29 @@ class ClientToolLaunchersTest {
         "lock --system"
       })
   void castellanToolsScriptRejectsInvalidArguments(String arguments) throws Exception {
-    ScriptResult result = run(Map.of(), ("castellan-tools.sh " + arguments).split(" "));
+    ScriptResult result = run(Map.of(), ("castellan tools " + arguments).split(" "));
 
     assertEquals(2, result.exitCode());
     assertEquals("", result.out());
     assertEquals(1, result.err().lines().count(), result.err());
   }
 
+  /** The container image links only bin/ into the directories of the images that it replaces. */
+  @Test
+  void scriptsWorkThroughALinkToBin() throws Exception {
+    Path elsewhere = Files.createDirectory(dir.resolve("elsewhere"));
+    Path bin = Files.createSymbolicLink(elsewhere.resolve("bin"), home.resolve("bin"));
+    ShellScriptRunner linked = new ShellScriptRunner(bin, dir);
+    Map<String, String> environment =
+        Map.of("JAVA_HOME", dir + "/java", "HOME", "", "XDG_CACHE_HOME", "");
+
+    assertEquals(TOOL_EXIT_CODE, linked.run(environment, "kafka-topics.sh").exitCode());
+    assertEquals(0, linked.run(environment, "castellan", "tools", "list").exitCode());
+  }
+
   @Test
   void listCommandShowsInstalledApacheReleasesAndTheirTools() throws Exception {
-    List<String> lines = run(Map.of(), "castellan-tools.sh", "list").out().lines().toList();
+    List<String> lines = run(Map.of(), "castellan", "tools", "list").out().lines().toList();
 
     assertTrue(lines.contains("kafka-2.7.2 (0 MB): installed in " + home.resolve("tools")));
     assertTrue(lines.contains("  kafka-reassign-partitions.sh with --zookeeper"), lines::toString);
@@ -193,11 +205,11 @@ class ClientToolLaunchersTest {
     String manual = Files.readString(bin.resolveSibling("docs/tools.md"));
     Set<String> withoutDefault = new TreeSet<>();
     Set<String> withDefault = new TreeSet<>();
-    for (String row : Files.readAllLines(bin.resolve("tools/tools.txt"))) {
+    for (String row : Files.readAllLines(bin.resolveSibling("libexec/tools/tools.txt"))) {
       if (!row.startsWith("#")) {
         String[] columns = row.split(" +", -1);
         assertTrue(Files.isExecutable(bin.resolve(columns[0])), row);
-        assertTrue(Files.exists(bin.resolve("tools/" + columns[1] + ".lock")), row);
+        assertTrue(Files.exists(bin.resolveSibling("libexec/tools/" + columns[1] + ".lock")), row);
         assertTrue(manual.contains(columns[0]) && manual.contains(columns[1]), row);
         (columns.length == 4 ? withDefault : withoutDefault).add(columns[0]);
       }

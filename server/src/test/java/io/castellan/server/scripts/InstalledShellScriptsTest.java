@@ -14,7 +14,6 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,15 +51,7 @@ class InstalledShellScriptsTest {
   void install() throws IOException {
     home = dir.resolve("castellan");
     java = dir.resolve("java");
-    Path project = ShellScriptRunner.projectBin().resolveSibling("");
-    for (String name : List.of("bin", "config")) {
-      Files.createDirectories(home.resolve(name));
-      try (Stream<Path> files = Files.list(project.resolve(name))) {
-        for (Path file : files.toList()) {
-          Files.copy(file, home.resolve(name).resolve(file.getFileName()));
-        }
-      }
-    }
+    ShellScriptRunner.install(home);
     write(home.resolve("pom.xml"), "");
     Path build = home.resolve("server/target/dist/one");
     write(build.resolve("castellan-server.jar"), "");

@@ -11,7 +11,6 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 
 /**
  * The layout of an unpacked release archive, with the real scripts and sample files, an empty jar
@@ -59,15 +58,7 @@ final class MockReleaseDirectory implements AutoCloseable {
     scratch = Files.createDirectories(dir).toRealPath();
     home = scratch.resolve("my castellan");
     java = scratch.resolve("java");
-    Path project = ShellScriptRunner.projectBin().resolveSibling("");
-    for (String name : List.of("bin", "config")) {
-      Files.createDirectories(home.resolve(name));
-      try (Stream<Path> files = Files.list(project.resolve(name))) {
-        for (Path file : files.toList()) {
-          Files.copy(file, home.resolve(name).resolve(file.getFileName()));
-        }
-      }
-    }
+    ShellScriptRunner.install(home);
     write(home.resolve("conf/zoo_sample.cfg"), "");
     write(home.resolve("lib/castellan-server.jar"), "");
     write(home.resolve("lib/version"), "1.2.3\n");

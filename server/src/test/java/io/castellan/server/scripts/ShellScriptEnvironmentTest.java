@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -67,12 +66,7 @@ class ShellScriptEnvironmentTest {
     home = dir.resolve("my castellan");
     java = dir.resolve("my java");
     zooCfg = write(dir.resolve("my conf/zoo.cfg"), "dataDir=" + dir + "/my data\nclientPort=1\n");
-    Files.createDirectories(home.resolve("bin"));
-    try (Stream<Path> files = Files.list(ShellScriptRunner.projectBin())) {
-      for (Path file : files.toList()) {
-        Files.copy(file, home.resolve("bin").resolve(file.getFileName()));
-      }
-    }
+    ShellScriptRunner.install(home);
     write(build().resolve("castellan-server.jar"), "");
     write(build().resolve("version"), "1.0\n");
     write(build().resolveSibling("current"), "one\n");

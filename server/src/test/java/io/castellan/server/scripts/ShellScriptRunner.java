@@ -5,9 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Runs the scripts of one {@code bin} directory without inheriting the environment variables that
@@ -48,6 +50,19 @@ record ShellScriptRunner(Path bin, Path scratch) {
   /** Starts an idle process that looks like a ZooKeeper server in the process table. */
   static Process startFakeServer() throws IOException {
     return new ProcessBuilder("bash", "-c", "exec -a 'java QuorumPeerMain' sleep 100").start();
+  }
+
+  /** Copies the project's scripts and sample files into a new installation. */
+  static void install(Path home) throws IOException {
+    Path project = projectBin().resolveSibling("");
+    Files.createDirectories(home);
+    for (String name : List.of("bin", "libexec", "config")) {
+      try (Stream<Path> files = Files.walk(project.resolve(name))) {
+        for (Path file : files.toList()) {
+          Files.copy(file, home.resolve(project.relativize(file)));
+        }
+      }
+    }
   }
 
   /** Returns the project's {@code bin} directory. */

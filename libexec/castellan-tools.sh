@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The `castellan tools` command: installs and lists the Apache releases that the client tools in this directory run.
+# The `castellan tools` command: installs and lists the Apache releases that the client tools in bin/ run.
 # shellcheck source-path=SCRIPTDIR source=tools/launcher.sh
 . "$(dirname "$(readlink -f "${BASH_SOURCE[0]}" 2>/dev/null || echo "${BASH_SOURCE[0]}")")/tools/launcher.sh"
 
@@ -13,7 +13,7 @@ zkCli.sh, kafka-topics.sh and the other client tools run Apache's jars, which th
 
   install   Download the jars ahead of time, verify those already present, and replace corrupt ones (default: all releases)
   list      Show the releases, where they are installed, and which tools use them
-  lock      For maintainers: regenerate the pinned versions and checksums in bin/tools/*.lock
+  lock      For maintainers: regenerate the pinned versions and checksums in libexec/tools/*.lock
 
   --system         Install for all users, into tools/ of this Castellan installation
   --dir DIR        Install into DIR. The tools use it when CASTELLAN_TOOLS_DIR is set to DIR

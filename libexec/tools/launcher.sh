@@ -2,7 +2,7 @@
 # Sourced by the launchers of Apache's client tools. Selects a release from tools.txt, downloads its jars on first use, and
 # replaces the shell with the tool's JVM, so that the tool has the caller's input, signals and exit code.
 set -u
-tools_metadata=$(cd "$(dirname "${BASH_SOURCE[0]}")" >/dev/null && pwd -P)
+tools_metadata=$(cd -P "$(dirname "${BASH_SOURCE[0]}")" >/dev/null && pwd -P)
 # shellcheck source-path=SCRIPTDIR source=../castellan-env.sh
 . "$tools_metadata/../castellan-env.sh"
 

@@ -7,8 +7,8 @@ castellan_dist=$castellan_target/dist
 
 say() { printf 'castellan: %s\n' "$*" >&2; }
 
-. "$CASTELLAN_HOME/bin/castellan-paths.sh"
-. "$CASTELLAN_HOME/bin/castellan-resources.sh"
+. "$CASTELLAN_HOME/libexec/castellan-paths.sh"
+. "$CASTELLAN_HOME/libexec/castellan-resources.sh"
 
 # ---- Java ------------------------------------------------------------------------------------------------------------
 
