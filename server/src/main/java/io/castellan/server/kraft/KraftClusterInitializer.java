@@ -118,7 +118,7 @@ final class KraftClusterInitializer implements AutoCloseable {
         znode(METADATA_ID_PATH, UuidGenerator.next().toString().getBytes(StandardCharsets.UTF_8)));
     znodes.add(znode(EntityConfigZnode.ROOT, null));
     znodes.add(znode(EntityConfigZnode.USERS, null));
-    ControllerScramCredentialLookup.initialCredentials(config)
+    ControllerScramUsers.initialCredentials(config)
         .forEach(
             (user, credentials) ->
                 znodes.add(

@@ -39,9 +39,9 @@ public final class MetadataQuorum implements AutoCloseable {
 
   private final KraftConfig config;
   private final Codecs codecs = Codecs.interpreted();
-  private final ControllerScramCredentialLookup scramUsers;
+  private final ControllerScramUsers scramUsers;
   private final ControllerListenerSecurity security;
-  private final KraftControllerConnectionInitializer connector;
+  private final ControllerConnector connector;
 
   /**
    * Holds the ports that this node has bound. They are closed before all other components, so that
@@ -57,11 +57,11 @@ public final class MetadataQuorum implements AutoCloseable {
   private MetadataQuorum(KraftConfig config) throws IOException {
     this.config = config;
     this.identity = KraftClusterIdentity.of(config);
-    this.scramUsers = new ControllerScramCredentialLookup(config);
+    this.scramUsers = new ControllerScramUsers(config);
     this.security =
         new ControllerListenerSecurity(config.node().listeners(), scramUsers::configOf, codecs);
     this.connector =
-        new KraftControllerConnectionInitializer(
+        new ControllerConnector(
             config.isOnlyController() ? ChannelSecurityInitializer.NONE : security.connecting(),
             () -> identity,
             config.controllers().size());

@@ -26,9 +26,8 @@ import org.slf4j.LoggerFactory;
  * Sets up this node's connections to controller listeners: adds TLS and SASL, and sends the {@link
  * ControllerHandshakeRequest}. Thread-safe.
  */
-final class KraftControllerConnectionInitializer {
-  private static final Logger log =
-      LoggerFactory.getLogger(KraftControllerConnectionInitializer.class);
+final class ControllerConnector {
+  private static final Logger log = LoggerFactory.getLogger(ControllerConnector.class);
   private static final int MAX_RESPONSE_BYTES = 64 * 1024;
 
   private final ChannelSecurityInitializer security;
@@ -42,7 +41,7 @@ final class KraftControllerConnectionInitializer {
    *
    * @param security adds the TLS and SASL handlers that the controller listener requires
    */
-  KraftControllerConnectionInitializer(
+  ControllerConnector(
       ChannelSecurityInitializer security,
       Supplier<KraftClusterIdentity> identity,
       int controllerCount) {

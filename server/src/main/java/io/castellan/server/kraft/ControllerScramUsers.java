@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
  * contains a cluster id, the credentials from {@code kafka-storage.sh format --add-scram} and
  * {@code castellan.initial.scram.users} are used. Thread-safe.
  */
-final class ControllerScramCredentialLookup {
+final class ControllerScramUsers {
   private static final int ITERATIONS = 4096;
   private static final int SALT_BYTES = 24;
 
   private final Map<String, Map<String, String>> initial;
   private volatile @Nullable Supplier<ImmutableDataTree> tree;
 
-  ControllerScramCredentialLookup(KraftConfig config) {
+  ControllerScramUsers(KraftConfig config) {
     this.initial = initialCredentials(config);
   }
 
