@@ -11,7 +11,6 @@
       <outputDirectory>.</outputDirectory>
       <includes>
         <include>LICENSE</include>
-        <include>README.md</include>
         <include>bin/**</include>
         <include>conf</include>
         <include>conf/zoo_sample.cfg</include>
@@ -66,6 +65,11 @@
     </fileSet>
   </fileSets>
   <files>
+    <!-- The project's README is about a checkout. -->
+    <file>
+      <source>${project.basedir}/src/dist/README.md</source>
+      <fileMode>0644</fileMode>
+    </file>
     <file>
       <source>${project.basedir}/../libexec/castellan-tools.sh</source>
       <outputDirectory>libexec</outputDirectory>

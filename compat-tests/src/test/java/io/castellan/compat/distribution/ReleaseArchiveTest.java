@@ -1,6 +1,7 @@
 package io.castellan.compat.distribution;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ReleaseArchiveTest {
   private static final Pattern COORDINATES =
       Pattern.compile("^[\\w.-]+:([\\w.-]+):([\\w.-]+)$", Pattern.MULTILINE);
+  private static final Pattern RELATIVE_LINK = Pattern.compile("]\\(([\\w./-]+)[#)]");
 
   @TempDir Path directory;
 
@@ -49,11 +51,31 @@ class ReleaseArchiveTest {
   }
 
   @Test
+  void readmeAndManualLinkOnlyToShippedFiles() throws Exception {
+    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
+      Path readme = archive.home().resolve("README.md");
+      List<Path> pages = UnpackedReleaseArchive.list(archive.home().resolve("docs"), "*.md");
+      pages.add(readme);
+      for (Path page : pages) {
+        RELATIVE_LINK
+            .matcher(Files.readString(page))
+            .results()
+            .map(link -> page.resolveSibling(link.group(1)))
+            .forEach(file -> assertTrue(Files.exists(file), page + " links to " + file));
+      }
+      for (String missing : List.of("mvn", "config/docker", "config/helm", "castellan bench")) {
+        assertFalse(Files.readString(readme).contains(missing), missing);
+      }
+    }
+  }
+
+  @Test
   void startsAndStopsZooKeeperAndBrokerWithSampleConfigFiles() throws Exception {
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       for (String file : List.of("LICENSE", "conf/zoo_sample.cfg", "docs/installation.md")) {
         assertTrue(Files.isRegularFile(archive.home().resolve(file)), file);
       }
+      assertTrue(archive.run("castellan", "tools", "list").contains("kafka-topics.sh"));
       int zooKeeperPort = PortAllocator.free();
       int brokerPort = PortAllocator.free();
       String zooCfg =
