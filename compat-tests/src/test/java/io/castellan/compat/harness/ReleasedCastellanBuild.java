@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
@@ -13,8 +14,12 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apiguardian.api.API;
+import org.junit.jupiter.api.extension.Extension;
+import org.junit.platform.commons.support.AnnotationSupport;
 
 /**
  * A released version of Castellan, compiled from this repository's Git history into {@code target/}
@@ -23,12 +28,23 @@ import java.util.stream.Stream;
  * <p>A source archive or a shallow clone lacks the Git history. Tests that need a released version
  * then fail in CI and are skipped elsewhere.
  */
-public record ReleasedCastellanBuild(String commit) {
+public record ReleasedCastellanBuild(String commit, boolean hasTestKit) {
   /** Castellan's first release, which writes on-disk format version 1. */
   public static final ReleasedCastellanBuild FIRST =
-      new ReleasedCastellanBuild("0ef48f01904b1c17661393866d0f538ee2dda5a3");
+      new ReleasedCastellanBuild("0ef48f01904b1c17661393866d0f538ee2dda5a3", false);
+
+  /**
+   * The second release, which added KRaft-style directories, the web console and the test kit. The
+   * console's templates are not compiled, so this build serves no pages.
+   */
+  public static final ReleasedCastellanBuild SECOND =
+      new ReleasedCastellanBuild("dd8ffc71453ed668a3b21cae618e8413f120db9f", true);
 
   private static final List<String> MODULES = List.of("zk-protocol", "kafka-protocol", "server");
+
+  /** The sources that need Maven Resolver, ASM or Testcontainers, which this module lacks. */
+  private static final Pattern NOT_COMPILED =
+      Pattern.compile(".*/(server/clienttools/.*|testkit/build/.*|CastellanContainer\\.java)");
 
   /**
    * Returns the directory with the release's classes and resources, compiling them on first use.
@@ -66,18 +82,54 @@ public record ReleasedCastellanBuild(String commit) {
   public SingleBrokerClusterProcesses start(Path directory, List<String> brokerLines) {
     int zooKeeperPort = PortAllocator.free();
     int kafkaPort = PortAllocator.free();
-    List<String> arguments = new ArrayList<>(List.of("run"));
-    arguments.addAll(
-        CastellanProcessLauncher.writeConfigs(directory, zooKeeperPort, kafkaPort, brokerLines));
     ServerProcess process =
-        CastellanProcessLauncher.start(
-            classes() + File.pathSeparator + join(libraries()),
+        start(
             directory,
             ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
-            JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
-            arguments);
+            CastellanProcessLauncher.writeConfigs(
+                directory, zooKeeperPort, kafkaPort, brokerLines));
     return new SingleBrokerClusterProcesses(
         process, process, zooKeeperPort, kafkaPort, process.startTime());
+  }
+
+  /** Starts this released version with the given options of {@code castellan run}. */
+  public ServerProcess start(Path directory, ReadinessProbe ready, List<String> options) {
+    return start(classes() + File.pathSeparator + join(libraries()), directory, ready, options);
+  }
+
+  /** Starts the version under test in the same way. */
+  public static ServerProcess startCurrent(
+      Path directory, ReadinessProbe ready, List<String> options) {
+    return start(CastellanProcessLauncher.classPath(), directory, ready, options);
+  }
+
+  private static ServerProcess start(
+      String classPath, Path directory, ReadinessProbe ready, List<String> options) {
+    List<String> arguments = Stream.concat(Stream.of("run"), options.stream()).toList();
+    return CastellanProcessLauncher.start(
+        classPath, directory, ready, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, arguments);
+  }
+
+  /** Returns the third-party jars that the server and the test kit are compiled against. */
+  public static List<Path> compileLibraries() {
+    Stream<Path> junit =
+        Stream.of(Extension.class, AnnotationSupport.class, API.class)
+            .map(type -> type.getProtectionDomain().getCodeSource().getLocation())
+            .map(jar -> Path.of(URI.create(jar.toString())));
+    return Stream.concat(libraries().stream(), junit).toList();
+  }
+
+  /**
+   * Compiles the current test kit into an empty directory. Its jar is missing in a build of only
+   * this module and its dependencies.
+   */
+  public static Path currentTestKit(Path directory) throws IOException {
+    Path classes = directory.resolve("classes");
+    List<Path> classPath = new ArrayList<>(currentClasses());
+    classPath.addAll(compileLibraries());
+    javac(
+        directory, CastellanProcessLauncher.home().resolve("testkit/src/main"), classPath, classes);
+    return classes;
   }
 
   /** Returns the server's third-party jars. */
@@ -108,6 +160,9 @@ public record ReleasedCastellanBuild(String commit) {
     List<String> export = new ArrayList<>(List.of("git", "archive", "-o", archive.toString()));
     export.add(commit);
     MODULES.forEach(module -> export.add(module + "/src/main"));
+    if (hasTestKit) {
+      export.add("testkit/src/main");
+    }
     boolean exported = run(CastellanProcessLauncher.home(), log, export) == 0;
     assumeTrue(exported || System.getenv("CI") != null, "commit " + commit + " is not available");
     if (!exported) {
@@ -116,20 +171,27 @@ public record ReleasedCastellanBuild(String commit) {
     }
     runJdkTool(work, log, "jar", "xf", archive.toString());
 
-    try (Stream<Path> files = Files.walk(work)) {
-      Files.write(
-          work.resolve("sources"),
-          files
-              .map(file -> work.relativize(file).toString())
-              .filter(name -> name.endsWith(".java"))
-              .toList());
-    }
     // Compile into the server module's resource directory, so that one class path entry holds both
     // the classes and the resources. No other module has resources.
     Path classes = work.resolve("server/src/main/resources");
+    javac(work, work, compileLibraries(), classes);
+    return classes;
+  }
+
+  private static void javac(Path work, Path sources, List<Path> classPath, Path classes)
+      throws IOException {
+    try (Stream<Path> files = Files.walk(sources)) {
+      Files.write(
+          work.resolve("sources"),
+          files
+              .map(Path::toString)
+              .filter(name -> name.endsWith(".java") && !NOT_COMPILED.matcher(name).matches())
+              .map(name -> '"' + name + '"')
+              .toList());
+    }
     runJdkTool(
         work,
-        log,
+        work.resolve("log"),
         "javac",
         "-J-XX:TieredStopAtLevel=1",
         "-J-XX:+UseSerialGC",
@@ -139,11 +201,10 @@ public record ReleasedCastellanBuild(String commit) {
         "-encoding",
         "UTF-8",
         "-cp",
-        join(libraries()),
+        join(classPath),
         "-d",
         classes.toString(),
         "@sources");
-    return classes;
   }
 
   private static void runJdkTool(Path directory, Path log, String tool, String... arguments) {

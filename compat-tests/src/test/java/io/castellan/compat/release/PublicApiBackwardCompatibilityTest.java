@@ -24,17 +24,31 @@ import java.util.spi.ToolProvider;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests that programs compiled against the first release still link and compile against this
- * version.
- */
+/** Tests that programs compiled against a release still link and compile against this version. */
 class PublicApiBackwardCompatibilityTest {
   @TempDir Path directory;
 
   @Test
   void publicTypesAreBinaryAndSourceCompatibleWithTheFirstRelease() throws Exception {
-    Path released = ReleasedCastellanBuild.FIRST.classes();
-    Set<String> api = PublicApiScanner.of(released, ReleasedCastellanBuild.libraries());
+    assertCompatible(ReleasedCastellanBuild.FIRST, ReleasedCastellanBuild.currentClasses());
+  }
+
+  @Test
+  void publicTypesAreBinaryAndSourceCompatibleWithTheSecondRelease() throws Exception {
+    List<Path> current = new ArrayList<>(ReleasedCastellanBuild.currentClasses());
+    current.add(ReleasedCastellanBuild.currentTestKit(directory));
+
+    Set<String> api = assertCompatible(ReleasedCastellanBuild.SECOND, current);
+
+    assertTrue(api.contains("io.castellan.server.config.kraft.KraftConfig"));
+    assertTrue(api.contains("io.castellan.testkit.EmbeddedCastellan$Builder"));
+  }
+
+  /** Returns the names of the types that were compared. */
+  private Set<String> assertCompatible(ReleasedCastellanBuild release, List<Path> current)
+      throws Exception {
+    Path released = release.classes();
+    Set<String> api = PublicApiScanner.of(released, ReleasedCastellanBuild.compileLibraries());
     assertTrue(api.contains("io.castellan.kafka.protocol.message.Produce$Request"));
     assertTrue(
         api.contains("io.castellan.server.config.ZooDisk"),
@@ -46,11 +60,9 @@ class PublicApiBackwardCompatibilityTest {
     options.setNoAnnotations(true);
     options.setClassPathMode(JarArchiveComparatorOptions.ClassPathMode.TWO_SEPARATE_CLASSPATHS);
     options.setOldClassPath(withLibraries(List.of(released)));
-    options.setNewClassPath(withLibraries(ReleasedCastellanBuild.currentClasses()));
+    options.setNewClassPath(withLibraries(current));
     List<JApiClass> compared =
-        new JarArchiveComparator(options)
-            .compare(
-                archives(List.of(released)), archives(ReleasedCastellanBuild.currentClasses()));
+        new JarArchiveComparator(options).compare(archives(List.of(released)), archives(current));
 
     // Filter out private and package-private members. The API comparison includes them, but they
     // are not part of the public API.
@@ -68,6 +80,7 @@ class PublicApiBackwardCompatibilityTest {
     }
     assertEquals(Set.of(), notCompared);
     assertEquals(List.of(), incompatible);
+    return api;
   }
 
   private static List<String> brokenMembers(JApiClass type) {
@@ -86,7 +99,7 @@ class PublicApiBackwardCompatibilityTest {
 
   private static List<String> withLibraries(List<Path> classes) {
     List<Path> all = new ArrayList<>(classes);
-    all.addAll(ReleasedCastellanBuild.libraries());
+    all.addAll(ReleasedCastellanBuild.compileLibraries());
     return all.stream().map(Path::toString).toList();
   }
 

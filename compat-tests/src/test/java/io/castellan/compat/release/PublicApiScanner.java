@@ -29,7 +29,8 @@ final class PublicApiScanner {
    */
   private static final Pattern ENTRY_POINTS =
       Pattern.compile(
-          "io\\.castellan\\.((zk|kafka)\\.protocol\\..*|server\\.(Castellan|Node|StartException"
+          "io\\.castellan\\.((zk|kafka)\\.protocol\\..*|testkit\\.\\w+"
+              + "|server\\.(Castellan|Node|StartException"
               + "|config\\.(ZooCfg|BrokerConfig|ConfigException)|main\\..*|logging\\.Logging))");
 
   private final Set<String> names = new TreeSet<>();
