@@ -74,6 +74,21 @@ public final class ZkDynamicConfigFile {
    */
   public static ServerLine.@Nullable Client previousClient(
       Path zooCfg, ServerLine own, long version) {
+    return earlierLines(zooCfg, own, version).stream()
+        .flatMap(line -> Stream.ofNullable(line.client()))
+        .filter(client -> !client.equals(own.client()))
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Returns whether a reconfig gave a server its current quorum and election addresses. */
+  public static boolean wasMoved(Path zooCfg, ServerLine own, long version) {
+    return earlierLines(zooCfg, own, version).stream()
+        .anyMatch(line -> !line.addresses().equals(own.addresses()));
+  }
+
+  /** Returns a server's lines in the readable dynamic files of earlier versions, newest first. */
+  private static List<ServerLine> earlierLines(Path zooCfg, ServerLine own, long version) {
     String prefix = zooCfg.getFileName() + ".dynamic.";
     try (Stream<Path> siblings = Files.list(zooCfg.toAbsolutePath().resolveSibling("."))) {
       return siblings
@@ -81,13 +96,17 @@ public final class ZkDynamicConfigFile {
           .filter(
               name -> name.startsWith(prefix) && versionOf(name) > 0 && versionOf(name) < version)
           .sorted(Comparator.comparingLong(ZkDynamicConfigFile::versionOf).reversed())
-          .map(name -> Membership.of(ConfigFile.ofZooKeeper(zooCfg.resolveSibling(name)).values()))
-          .flatMap(earlier -> Stream.ofNullable(earlier.find(own.id())))
-          .flatMap(line -> Stream.ofNullable(line.client()))
-          .filter(client -> !client.equals(own.client()))
-          .findFirst()
-          .orElse(null);
-    } catch (IOException | ConfigException unreadable) {
+          .flatMap(name -> Stream.ofNullable(lineIn(zooCfg.resolveSibling(name), own.id())))
+          .toList();
+    } catch (IOException unreadable) {
+      return List.of();
+    }
+  }
+
+  private static @Nullable ServerLine lineIn(Path file, long id) {
+    try {
+      return Membership.of(ConfigFile.ofZooKeeper(file).values()).find(id);
+    } catch (ConfigException unreadable) {
       return null;
     }
   }
@@ -174,14 +193,32 @@ public final class ZkDynamicConfigFile {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     source.warnings(ZooCfg.PRODUCT).forEach(zooCfgFile::addWarning);
     Map<String, String> lines = source.values();
-    Membership.requireMembershipKeys(lines.keySet());
     if (lines.containsKey(VERSION)) {
       throw new ConfigException(
           file
               + ": a dynamic config file must not have a version line, because the version is part"
               + " of its name. Remove the line");
     }
-    return Membership.of(lines).at(versionOf(file.getFileName().toString()));
+    long version = versionOf(file.getFileName().toString());
+    try {
+      Membership.requireMembershipKeys(lines.keySet());
+      Membership membership = Membership.of(lines).at(version);
+      if (version > 0 && membership.servers().isEmpty()) {
+        // The server would start standalone and accept writes that the ensemble never sees.
+        throw new ConfigException("it lists no servers");
+      }
+      return membership;
+    } catch (ConfigException e) {
+      // A version of 0 means that the operator wrote the file.
+      throw version == 0 ? e : damaged(file, e, "Copy the file from another member");
+    }
+  }
+
+  /** The membership decides what a quorum is, so an older or a guessed one must not be used. */
+  private static ConfigException damaged(Path file, ConfigException problem, String remedy) {
+    return new ConfigException(
+        "%s: the ensemble configuration is damaged (%s). %s"
+            .formatted(file, problem.getMessage(), remedy));
   }
 
   private static @Nullable Membership readProposal(Path file, ConfigFile zooCfgFile) {
@@ -196,6 +233,8 @@ public final class ZkDynamicConfigFile {
         return null;
       }
       return Membership.parse(text);
+    } catch (ConfigException e) {
+      throw damaged(file, e, "Delete the file once the other members have a leader");
     } catch (IOException e) {
       throw new ConfigException(file + ": cannot be read: " + e.getMessage());
     }

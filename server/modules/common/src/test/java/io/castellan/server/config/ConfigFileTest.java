@@ -319,6 +319,22 @@ class ConfigFileTest {
   }
 
   @Test
+  void damagedDynamicFileIsNamedAndNeverMakesTheServerStandalone() throws IOException {
+    Path dynamic = dir.resolve("zoo.cfg.dynamic.5");
+    byte[] zooCfg = ("dataDir=/a\nclientPort=1\ndynamicConfigFile=" + dynamic).getBytes(UTF_8);
+    for (String text : List.of("", "server.1=a:1", "sXrver.1=a:1:2")) {
+      Files.writeString(dynamic, text);
+      String message = "" + assertThrows(ConfigException.class, () -> zoo(zooCfg));
+      assertTrue(message.contains(dynamic + ": the ensemble configuration is damaged"), message);
+    }
+
+    Files.writeString(dynamic, "server.1=a:1:2;1\n");
+    Path next = Files.writeString(dir.resolve("zoo.cfg.dynamic.next"), "server.1=a:1");
+    String message = "" + assertThrows(ConfigException.class, () -> zoo(zooCfg));
+    assertTrue(message.contains(next + ": the ensemble configuration is damaged"), message);
+  }
+
+  @Test
   void configTextShownByAdminServerHidesPasswords() throws IOException {
     String text = "dataDir=/a\nclientPort=1\nexport ssl.keyStore.password＝sec\\\n  ret2\n";
 
