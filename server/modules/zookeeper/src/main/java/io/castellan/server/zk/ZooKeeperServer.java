@@ -2,6 +2,8 @@ package io.castellan.server.zk;
 
 import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.config.LocalSessions;
+import io.castellan.server.config.ServerLine;
+import io.castellan.server.config.ZkDynamicConfigFile;
 import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.config.ZooAuth;
 import io.castellan.server.config.ZooCfg;
@@ -65,6 +67,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.local.LocalAddress;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -506,7 +509,19 @@ public final class ZooKeeperServer implements AutoCloseable {
       lanes.ensemble().execute(peer::start);
       return;
     }
-    peer.open(ensembleConfig.own(), ensembleConfig.bindRetries());
+    ServerLine own = ensembleConfig.own();
+    try {
+      peer.open(own, ensembleConfig.bindRetries());
+    } catch (IOException e) {
+      Path file = config.file();
+      if (file == null
+          || !ZkDynamicConfigFile.wasMoved(file, own, ensembleConfig.membership().version())) {
+        throw e;
+      }
+      // Keep retrying, as after the reconfig itself. A further reconfig can correct the address.
+      log.error("{}. A reconfig set this address, so the server starts without it", e.getMessage());
+      lanes.admin().execute(() -> peer.movePorts(own, lanes.admin()));
+    }
     ZkClientPortListener clientPortListener = boundListener();
     Lane lane = lanes.ensemble();
     Lane adminLane = lanes.admin();

@@ -103,6 +103,34 @@ class ReconfigPortsAndRolesTest {
   }
 
   @Test
+  void serverRestartsWhileItsReconfiguredQuorumPortIsTakenAndBindsItLater() throws Exception {
+    try (TestEnsemble ensemble = reconfigurableEnsemble(3, 0)) {
+      ensemble.start(2);
+      ensemble.start(3);
+      ensemble.awaitLeader();
+      ensemble.start(1);
+      ensemble.awaitLeader();
+      int port = FreePorts.free();
+      try (ServerSocket taken = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+        reconfigure(
+            ensemble, 1, serverLine(ensemble, 1, ensemble.quorumPort(1), ensemble.electionPort(1)));
+        reconfigure(
+            ensemble, 1, serverLine(ensemble, 1, taken.getLocalPort(), ensemble.electionPort(1)));
+        try (ZooKeeper client = ensemble.client(1)) {
+          client.create("/before", null, Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+        }
+        ensemble.stop(1);
+        ensemble.start(1);
+        ensemble.awaitLeader();
+        try (ZooKeeper client = ensemble.client(1)) {
+          assertEquals(0, client.exists("/before", false).getVersion());
+        }
+      }
+      ensemble.await("the new quorum port to open", () -> isListening(LOCALHOST, port));
+    }
+  }
+
+  @Test
   void promotedObserverOpensObserverMasterPort() throws Exception {
     int observerPort = FreePorts.free();
     try (TestEnsemble ensemble =
