@@ -80,7 +80,7 @@ public final class Castellan {
       }
     } catch (ConfigException e) {
       System.err.println(e.getMessage());
-      System.exit(EXIT_CONFIG);
+      System.exit(e.isTransient() ? EXIT_FAILED : EXIT_CONFIG);
     } catch (InvalidPathException e) {
       System.err.println("castellan: " + ConfigException.describe(e));
       System.exit(EXIT_CONFIG);

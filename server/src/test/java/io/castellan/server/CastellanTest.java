@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -52,6 +53,39 @@ class CastellanTest {
     } finally {
       castellan.destroyForcibly().waitFor();
     }
+  }
+
+  /** Exit code 2 would tell systemd never to try again. */
+  @Test
+  void controllerWhoseBootstrapServerDoesNotResolveYetExitsWithCode1() throws Exception {
+    Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 localhost\n");
+    Path output = directory.resolve("output");
+    ProcessBuilder builder =
+        new ProcessBuilder(
+            Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+            "-XX:TieredStopAtLevel=1",
+            "-Djdk.net.hosts.file=" + hosts,
+            "-cp",
+            System.getProperty("java.class.path"),
+            Castellan.class.getName(),
+            "check",
+            "--from-env");
+    Map<String, String> environment = builder.environment();
+    environment.clear();
+    environment.put("KAFKA_PROCESS_ROLES", "broker,controller");
+    environment.put("KAFKA_NODE_ID", "1");
+    environment.put("KAFKA_LISTENERS", "PLAINTEXT://:9092,CONTROLLER://:9093");
+    environment.put("KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://localhost:9092");
+    environment.put("KAFKA_CONTROLLER_LISTENER_NAMES", "CONTROLLER");
+    environment.put("KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS", "alias:9093");
+    environment.put("KAFKA_LOG_DIRS", directory.resolve("data").toString());
+    builder.redirectErrorStream(true).redirectOutput(output.toFile());
+
+    assertEquals(1, builder.start().waitFor(), () -> lines(output).toString());
+    assertTrue(lines(output).toString().contains("Cannot resolve alias"));
+
+    Files.writeString(hosts, "127.0.0.1 localhost alias\n");
+    assertEquals(0, builder.start().waitFor(), () -> lines(output).toString());
   }
 
   /** During a rolling upgrade, each node's log must show which version it runs. */

@@ -44,7 +44,7 @@ public final class EnvVarConfigLoader {
     try {
       this.config = validateWithFallbacks(environment);
     } catch (ConfigException e) {
-      throw new ConfigException(variables.withVariableNames(String.valueOf(e.getMessage())));
+      throw e.withMessage(variables.withVariableNames(String.valueOf(e.getMessage())));
     }
   }
 
@@ -61,7 +61,7 @@ public final class EnvVarConfigLoader {
           commandLine.overrides(), environment, systemProperties, Path.of("/"));
     } catch (ConfigException e) {
       // Escape the error message, because it may quote a config value that contains line breaks.
-      throw new ConfigException(LogMessageEscaper.escape(String.valueOf(e.getMessage())));
+      throw e.withMessage(LogMessageEscaper.escape(String.valueOf(e.getMessage())));
     }
   }
 

@@ -1,6 +1,8 @@
 package io.castellan.server.config;
 
+import java.net.UnknownHostException;
 import java.nio.file.InvalidPathException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Thrown for an invalid configuration. The message is one line that names the file or key, the
@@ -12,6 +14,25 @@ public final class ConfigException extends RuntimeException {
   /** Creates an exception with a one-line message. */
   public ConfigException(String message) {
     super(message);
+  }
+
+  private ConfigException(String message, @Nullable Throwable cause) {
+    super(message, cause);
+  }
+
+  /** Creates an exception for a config that cannot be checked until a host name resolves. */
+  public static ConfigException unresolved(String message, UnknownHostException cause) {
+    return new ConfigException(message, cause);
+  }
+
+  /** Returns whether the same config may be valid later, so that a supervisor should retry. */
+  public boolean isTransient() {
+    return getCause() instanceof UnknownHostException;
+  }
+
+  /** Returns the same failure with another message. */
+  public ConfigException withMessage(String message) {
+    return new ConfigException(message, getCause());
   }
 
   /**

@@ -13,6 +13,7 @@ import io.castellan.server.config.ZooCfg;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
+import java.net.UnknownHostException;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -171,6 +172,11 @@ public record KraftConfig(
     try {
       InetAddress address = InetAddress.getAllByName(host)[0];
       return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (UnknownHostException e) {
+      throw ConfigException.unresolved(
+          "Cannot resolve %s in %s, so it is not known whether it names this node. Start again when it resolves, or set %s"
+              .formatted(host, KraftProperties.BOOTSTRAP_SERVERS, KraftProperties.VOTERS),
+          e);
     } catch (IOException unknown) {
       return false;
     }
