@@ -65,7 +65,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
     this.transport =
         eventLoops.withSecurity(listenerSecurity.interBrokerSecurity(interBrokerListener));
     this.quotas = ClientQuotaLoader.create(config.clients(), clock);
-    this.connectionQuotas = new DynamicConnectionQuotas(config);
+    this.connectionQuotas = new DynamicConnectionQuotas(config, eventLoops.eventLoops());
     this.context = listenerContext(config.sockets(), security.authorizer());
     this.listeners =
         new BrokerListenerManager(

@@ -5,18 +5,41 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.SocketLimits;
 import io.castellan.server.kafka.network.ConnectionQuotas;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.net.BlockingTaskThreadPools;
 import java.net.InetAddress;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 
 /** Keeps the connection limits of all listeners in step with the broker's config. */
 final class DynamicConnectionQuotas {
-  private final ConnectionLimitResolver overrideResolver =
-      new ConnectionLimitResolver(InetAddress::getAllByName);
+  private final ConnectionLimitResolver overrideResolver;
+  private final ScheduledExecutorService timer;
+  private final Executor dnsExecutor;
   private final String interBrokerListener;
   private final ConnectionQuotas quotas;
 
-  DynamicConnectionQuotas(BrokerConfig config) {
+  // Guarded by this object's monitor.
+  private SocketLimits limits;
+  private boolean retryPending;
+
+  DynamicConnectionQuotas(BrokerConfig config, ScheduledExecutorService timer) {
+    this(config, timer, BlockingTaskThreadPools.dns(), InetAddress::getAllByName);
+  }
+
+  DynamicConnectionQuotas(
+      BrokerConfig config,
+      ScheduledExecutorService timer,
+      Executor dnsExecutor,
+      ConnectionLimitResolver.DnsLookup lookup) {
+    this.overrideResolver = new ConnectionLimitResolver(lookup);
+    this.timer = timer;
+    this.dnsExecutor = dnsExecutor;
     this.interBrokerListener = config.listeners().interBroker();
-    this.quotas = new ConnectionQuotas(quotaConfig(config.sockets()), Clock.SYSTEM);
+    this.limits = config.sockets();
+    this.quotas = new ConnectionQuotas(quotaConfig(limits), Clock.SYSTEM);
+    scheduleRetry();
   }
 
   ConnectionQuotas quotas() {
@@ -24,8 +47,31 @@ final class DynamicConnectionQuotas {
   }
 
   /** Applies dynamically changed connection limits. Callable from any thread. */
-  void update(Settings settings) {
-    quotas.update(quotaConfig(SocketLimits.of(settings)));
+  synchronized void update(Settings settings) {
+    limits = SocketLimits.of(settings);
+    quotas.update(quotaConfig(limits));
+    scheduleRetry();
+  }
+
+  /** DNS may come up after the broker, and a host may be created after its override. */
+  private synchronized void scheduleRetry() {
+    if (!retryPending && overrideResolver.hasUnresolved() && !timer.isShutdown()) {
+      retryPending = true;
+      Future<?> unused =
+          timer.schedule(
+              () -> dnsExecutor.execute(this::retry),
+              ConnectionQuotaDnsResolver.RETRY_INTERVAL_MS,
+              TimeUnit.MILLISECONDS);
+    }
+  }
+
+  private void retry() {
+    overrideResolver.retry();
+    synchronized (this) {
+      retryPending = false;
+      quotas.update(quotaConfig(limits));
+      scheduleRetry();
+    }
   }
 
   private ConnectionQuotas.Config quotaConfig(SocketLimits sockets) {
