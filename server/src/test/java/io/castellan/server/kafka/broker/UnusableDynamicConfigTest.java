@@ -149,6 +149,31 @@ class UnusableDynamicConfigTest {
     broker.restart();
   }
 
+  /** The broker's own znode may have closed a listener, so it cannot be skipped. */
+  @Test
+  void unparsableDefaultsAreSkippedButTheBrokersOwnZnodeMustBeRepaired() throws Exception {
+    start("PLAINTEXT");
+    byte[] text = "{\"version\":1,\"con".getBytes(StandardCharsets.UTF_8);
+    ZooKeeper zooKeeper = new ZooKeeper(broker.zooKeeperConnect(), 30_000, event -> {});
+    try {
+      zooKeeper.create(
+          "/config/brokers/<default>", text, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      broker.restart();
+      connectAs(own);
+
+      zooKeeper.create(
+          "/config/brokers/0", text, ZooDefs.Ids.OPEN_ACL_UNSAFE, CreateMode.PERSISTENT);
+      String refusal = assertThrows(Exception.class, broker::restart).toString();
+      assertTrue(refusal.contains("/config/brokers/0"), refusal);
+
+      zooKeeper.delete("/config/brokers/0", -1);
+      broker.restart();
+      connectAs(own);
+    } finally {
+      zooKeeper.close();
+    }
+  }
+
   /** Connects to the TLS listener with a client certificate, trusting only the static identity. */
   private void connectAs(TestIdentity client) throws Exception {
     Map<String, Object> config =

@@ -157,6 +157,34 @@ class SignedOAuthBearerMechanismTest {
             .authorizationId());
   }
 
+  /** RFC 7517, 5: keys that are not understood are ignored. */
+  @Test
+  void usesTheGoodKeysOfASetThatAlsoHasUnknownOnes() throws Exception {
+    PublicJsonWebKey encryption = TestIdentityProvider.newKey("enc");
+    encryption.setUse("enc");
+    PublicJsonWebKey unknownUse = TestIdentityProvider.newKey("future");
+    unknownUse.setUse("future");
+    String others =
+        """
+        {"kty":"AKP","kid":"first","alg":"ML-DSA-44","pub":"AAAA"},
+        {"kty":"EC","kid":"curve","crv":"P-999","x":"AAAA","y":"AAAA"},
+        {"kty":"RSA","kid":"incomplete"}, {"kid":"untyped"},
+        {"kty":"oct","kid":"secret","k":"AAAA"}, %s, %s,
+        """
+            .formatted(encryption.toJson(), unknownUse.toJson());
+    provider.jwks = provider.jwks.replace("[", "[" + others);
+    SaslServerMechanism mechanism = mechanism("");
+
+    assertEquals("ann", present(mechanism, validToken()).authorizationId());
+    for (PublicJsonWebKey key : List.of(encryption, unknownUse)) {
+      assertRejected(
+          "not signed with a key from",
+          mechanism,
+          TestIdentityProvider.sign(
+              provider.claims("ann"), "ES256", key.getKeyId(), key.getPrivateKey()));
+    }
+  }
+
   @Test
   void rejectsTokensWithInvalidClaims() throws Exception {
     SaslServerMechanism mechanism = mechanism("");
