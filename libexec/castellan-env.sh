@@ -366,6 +366,7 @@ server_flags() {
     -Dio.netty.leakDetection.level=disabled # follows one buffer in 128 to its end; the tests follow all of them
   printf '%s ' -Dio.netty.trackPinnedMemory=false # all threads would count each buffer in one place, and nobody reads it
   printf '%s ' -Dio.netty.jfr.enabled=false # registering Netty's buffer events would load Flight Recorder at every start
+  printf '%s ' -Djdk.tls.server.disableExtensions=server_name # the JDK fails a handshake whose SNI has an underscore
   if [ "$java_major" -lt 25 ]; then # obsolete from 25 on
     optional -XX:PerfDataSamplingInterval=1000 # what jstat reads; twenty wake-ups a second otherwise, with nothing to do
   fi
