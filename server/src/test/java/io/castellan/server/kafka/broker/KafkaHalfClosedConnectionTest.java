@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
@@ -16,10 +17,14 @@ import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.net.Socket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -121,6 +126,29 @@ class KafkaHalfClosedConnectionTest {
     Produce.Response next =
         openClient.sendAndReceive(Produce.Response.class, ApiKey.PRODUCE, 9, produce(topic, 1, 1));
     assertEquals(1000, next.responses().get(0).partitionResponses().get(0).baseOffset());
+  }
+
+  /** The JDK pads two bytes of data to the length of its close_notify. */
+  @Test
+  void recordOfAlertLengthIsServedAndLaterFetchesStillWait() throws Exception {
+    create("short-record");
+    try (Socket socket = HalfClosingClient.connectWithTls13(tlsPort, keys)) {
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      OutputStream out = socket.getOutputStream();
+      out.write(openClient.frame(ApiKey.FETCH, 12, "test", fetch("short-record", 0, FOREVER_MS)));
+      byte[] produce = openClient.frame(ApiKey.PRODUCE, 9, "test", produce("short-record", 1, 1));
+      out.write(produce, 0, produce.length - 2);
+      out.write(produce, produce.length - 2, 2);
+      in.skipNBytes(in.readInt());
+      ByteBuf response = Unpooled.wrappedBuffer(in.readNBytes(in.readInt()));
+      var produced = decode(Produce.Response.class, 9, response).responses().get(0);
+      assertEquals(0, produced.partitionResponses().get(0).errorCode());
+
+      long startNanos = System.nanoTime();
+      out.write(openClient.frame(ApiKey.FETCH, 12, "test", fetch("short-record", 1, 500)));
+      in.skipNBytes(in.readInt());
+      assertTrue(Duration.ofNanos(System.nanoTime() - startNanos).toMillis() >= 400);
+    }
   }
 
   @Test

@@ -13,8 +13,10 @@ import io.netty.channel.socket.nio.NioSocketChannel;
 import io.netty.handler.ssl.SslCloseCompletionEvent;
 import io.netty.handler.ssl.SslHandler;
 import java.util.ArrayDeque;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,8 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
   private final ConnectionBufferBudget.Account account;
   private final ArrayDeque<ByteBuf> held = new ArrayDeque<>(2);
   private LongSupplier queuedResponseBytes = () -> 0;
+  private BooleanSupplier responsesPending = () -> false;
+  private @Nullable Runnable afterResponses;
   private @Nullable ChannelHandlerContext context;
   private @Nullable StalledConnectionTimer stallTimer;
   private @Nullable TlsHalfCloseHandler tlsHalfCloseHandler;
@@ -117,7 +121,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
       socket.config().setAllowHalfClosure(true);
     }
     if (mayUseTls) {
-      tlsHalfCloseHandler = new TlsHalfCloseHandler();
+      tlsHalfCloseHandler = new TlsHalfCloseHandler(this);
       channel.pipeline().addFirst(tlsHalfCloseHandler);
     }
     channel.pipeline().addLast(this);
@@ -213,7 +217,37 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
    * the queued responses has changed.
    */
   void onBacklogChanged() {
+    checkResponses();
     account.update();
+  }
+
+  /** Adds a condition under which requests that have been decoded still await their responses. */
+  public void expectResponsesWhile(BooleanSupplier condition) {
+    BooleanSupplier earlier = responsesPending;
+    responsesPending = () -> earlier.getAsBoolean() || condition.getAsBoolean();
+  }
+
+  /** Runs a task, in place of any earlier one, once all responses so far are in the socket. */
+  void runAfterResponses(Runnable task) {
+    afterResponses = task;
+    checkResponses();
+  }
+
+  /** Called when the last pending request may have completed. */
+  private void checkResponses() {
+    if (afterResponses == null) {
+      return;
+    }
+    // New tasks, because the caller may be in the middle of a request or of a flush.
+    Executor loop = channel.eventLoop();
+    loop.execute(
+        () -> {
+          Runnable task = afterResponses;
+          if (task != null && (closing || (held.isEmpty() && !responsesPending.getAsBoolean()))) {
+            afterResponses = null;
+            channel.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(sent -> loop.execute(task));
+          }
+        });
   }
 
   /** Closes the channel immediately, without waiting to send a TLS close_notify. */
@@ -293,6 +327,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     turnOver = false;
     ctx.fireChannelReadComplete();
     tuneSocket(ctx);
+    checkResponses();
   }
 
   private void tuneSocket(ChannelHandlerContext ctx) {
@@ -377,6 +412,7 @@ public final class InboundBackpressureHandler extends ChannelDuplexHandler {
     if (stallTimer != null) {
       stallTimer.onFlush();
     }
+    checkResponses();
     account.update();
   }
 

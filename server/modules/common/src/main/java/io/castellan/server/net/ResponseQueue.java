@@ -109,6 +109,7 @@ public final class ResponseQueue {
     this.memoryBytes = memoryBytes;
     this.discard = discard;
     backpressure.countQueuedResponses(queuedBytes::get);
+    backpressure.expectResponsesWhile(() -> !slots.isEmpty() || !arrivals.isEmpty());
   }
 
   /**

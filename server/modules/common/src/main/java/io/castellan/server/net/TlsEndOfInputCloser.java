@@ -21,7 +21,7 @@ public final class TlsEndOfInputCloser extends ChannelInboundHandlerAdapter {
   public static void install(Channel channel) {
     if (channel instanceof SocketChannel socket) {
       socket.config().setAllowHalfClosure(true);
-      channel.pipeline().addFirst(new TlsHalfCloseHandler()).addLast(new TlsEndOfInputCloser());
+      channel.pipeline().addFirst(new TlsHalfCloseHandler(null)).addLast(new TlsEndOfInputCloser());
     }
   }
 

@@ -4,8 +4,10 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
+import io.netty.handler.ssl.ReferenceCountedOpenSslEngine;
 import io.netty.handler.ssl.SslHandler;
 import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets the server keep sending TLS responses after the peer has half-closed the connection. It
@@ -22,7 +24,10 @@ import java.util.concurrent.Executor;
  *       end of input. A truncation attack is not possible, because only complete requests are
  *       served.
  *   <li>TLS 1.3 supports half-close (RFC 8446, 6.1). Its alerts look like application data and are
- *       passed on.
+ *       passed on, but Netty's BoringSSL engine closes its output when it decrypts a close_notify.
+ *       If the input ends with a record of an alert's length, this handler therefore holds back its
+ *       last byte until the earlier requests have their responses or more input follows. A record
+ *       that turns out to be data has only waited for earlier requests.
  * </ul>
  */
 final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
@@ -33,12 +38,34 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
   /** The size of a TLS record header: type (1 byte), version (2 bytes) and length (2 bytes). */
   private static final int HEADER_BYTES = 5;
 
+  /**
+   * The lengths of a TLS 1.3 alert: 2 bytes, the content type and the authentication tag, without
+   * padding and with the JDK's 16 bytes.
+   */
+  private static final int ALERT_BYTES = 19;
+
+  private static final int PADDED_ALERT_BYTES = 35;
+
+  private static final int NONE = -1;
+
+  private final @Nullable InboundBackpressureHandler backpressure;
+  private int heldByte = NONE;
+  private int holds;
   private boolean started;
   private boolean sawApplicationData;
   private boolean ended;
   private int headerBytes;
   private int lastTwoHeaderBytes;
   private int bodyBytesLeft;
+
+  /**
+   * Creates the handler for one connection.
+   *
+   * @param backpressure null if the port sends no responses after the end of input
+   */
+  TlsHalfCloseHandler(@Nullable InboundBackpressureHandler backpressure) {
+    this.backpressure = backpressure;
+  }
 
   @Override
   public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -57,12 +84,60 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
         return;
       }
     }
+    releaseHeldByte(ctx);
     int alert = findAlert(input);
-    if (alert < 0) {
-      ctx.fireChannelRead(input);
-    } else {
+    if (alert >= 0) {
       ctx.fireChannelRead(input.writerIndex(alert));
       endInput(ctx);
+    } else if (input.isReadable() && endsLikeAlert()) {
+      holdLastByte(ctx, input);
+    } else {
+      ctx.fireChannelRead(input);
+    }
+  }
+
+  private boolean endsLikeAlert() {
+    return sawApplicationData
+        && incompleteRecordBytes() == 0
+        && (lastTwoHeaderBytes == ALERT_BYTES || lastTwoHeaderBytes == PADDED_ALERT_BYTES);
+  }
+
+  private void holdLastByte(ChannelHandlerContext ctx, ByteBuf input) {
+    int last = input.writerIndex() - 1;
+    int lastByte = input.getUnsignedByte(last);
+    // The preceding bytes may complete the handshake, so pass them on first.
+    ctx.fireChannelRead(input.writerIndex(last));
+    SslHandler tls = ctx.pipeline().get(SslHandler.class);
+    if (backpressure == null
+        || tls == null
+        || !(tls.engine() instanceof ReferenceCountedOpenSslEngine engine)
+        || !tls.handshakeFuture().isSuccess()
+        || engine.isInboundDone()
+        || !engine.getSession().getProtocol().equals("TLSv1.3")) {
+      ctx.fireChannelRead(ctx.alloc().buffer(1).writeByte(lastByte));
+      return;
+    }
+    heldByte = lastByte;
+    int hold = ++holds;
+    ctx.fireUserEventTriggered(ConnectionHalfCloseEvent.SUSPECTED);
+    backpressure.runAfterResponses(
+        () -> {
+          if (hold == holds && heldByte != NONE && ctx.channel().isActive()) {
+            releaseHeldByte(ctx);
+            ctx.fireChannelReadComplete();
+            if (ended) {
+              endInput(ctx);
+            }
+          }
+        });
+  }
+
+  private void releaseHeldByte(ChannelHandlerContext ctx) {
+    if (heldByte != NONE) {
+      ByteBuf last = ctx.alloc().buffer(1).writeByte(heldByte);
+      heldByte = NONE;
+      ctx.fireUserEventTriggered(ConnectionHalfCloseEvent.RESUMED);
+      ctx.fireChannelRead(last);
     }
   }
 
@@ -114,6 +189,11 @@ final class TlsHalfCloseHandler extends ChannelInboundHandlerAdapter {
 
   private void endInput(ChannelHandlerContext ctx) {
     ended = true;
+    if (heldByte != NONE && backpressure != null) {
+      // The input ends when that byte has been passed on. The peer may be gone before then.
+      backpressure.closeIfStalled();
+      return;
+    }
     SslHandler tls = ctx.pipeline().get(SslHandler.class);
     if (tls == null || !sawApplicationData) {
       // The peer sent no request, so there is no response to wait for.

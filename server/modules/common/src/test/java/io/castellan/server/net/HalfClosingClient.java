@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.security.KeyStore;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManagerFactory;
 
 /**
@@ -83,13 +84,29 @@ public enum HalfClosingClient {
     }
   }
 
-  private SSLEngine engine(Path trustStore) throws Exception {
+  /** Opens an ordinary TLS 1.3 connection, on which each small write is one record. */
+  public static Socket connectWithTls13(int port, Path trustStore) throws Exception {
+    SSLSocket socket =
+        (SSLSocket)
+            context(trustStore)
+                .getSocketFactory()
+                .createSocket(InetAddress.getLoopbackAddress(), port);
+    socket.setEnabledProtocols(new String[] {"TLSv1.3"});
+    socket.setSoTimeout(TIMEOUT_MS);
+    return socket;
+  }
+
+  private static SSLContext context(Path trustStore) throws Exception {
     TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
     trust.init(
         KeyStore.getInstance(trustStore.toFile(), TestKeyStoreGenerator.PASSWORD.toCharArray()));
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, trust.getTrustManagers(), null);
-    SSLEngine engine = context.createSSLEngine();
+    return context;
+  }
+
+  private SSLEngine engine(Path trustStore) throws Exception {
+    SSLEngine engine = context(trustStore).createSSLEngine();
     engine.setUseClientMode(true);
     engine.setEnabledProtocols(new String[] {protocol});
     return engine;

@@ -81,6 +81,10 @@ final class AbandonedRebalanceRequestTimer {
     recentRequests.clear();
   }
 
+  void onInputResumed() {
+    inputClosed = false;
+  }
+
   private void expireLater(Channel channel, DelayedRequest delayed) {
     Future<?> timer =
         channel

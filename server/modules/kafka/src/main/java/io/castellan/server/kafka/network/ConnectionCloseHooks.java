@@ -69,6 +69,10 @@ public final class ConnectionCloseHooks {
     runAll(inputClosedHooks);
   }
 
+  void onInputResumed() {
+    inputClosed = false;
+  }
+
   void onClosed() {
     closed = true;
     inputClosedHooks.clear();

@@ -131,6 +131,7 @@ private int pauses;
     socketMetrics.opened.increment();
     authenticator.onAuthenticated(socketMetrics.authenticated::increment);
     this.startupQueue = startupGate.isOpen() ? null : new BrokerStartupRequestQueue();
+    backpressure.expectResponsesWhile(() -> startupQueue != null && !startupQueue.isEmpty());
   }
 
   /**
@@ -487,9 +488,12 @@ private int pauses;
 
   @Override
   public void userEventTriggered(ChannelHandlerContext ctx, Object event) {
-    if (event == ConnectionHalfCloseEvent.CLOSED) {
+    if (event == ConnectionHalfCloseEvent.CLOSED || event == ConnectionHalfCloseEvent.SUSPECTED) {
       closeHooks.onInputClosed();
       rebalanceTimer.onInputClosed(ctx.channel());
+    } else if (event == ConnectionHalfCloseEvent.RESUMED) {
+      closeHooks.onInputResumed();
+      rebalanceTimer.onInputResumed();
     } else if (event == ConnectionHalfCloseEvent.DRAINED) {
       inputDrained = true;
       if (startupQueue == null || startupQueue.isEmpty()) {
