@@ -154,7 +154,7 @@
   </build>
 
   <profiles>
-    <!-- Repeats the TLS tests with each TLS provider chosen explicitly. -->
+    <!-- Repeats the TLS tests with the JDK as the only TLS provider. -->
     <profile>
       <id>full-matrix</id>
       <build>
@@ -177,23 +177,6 @@
                   <reportNameSuffix>jdk-tls</reportNameSuffix>
                   <systemPropertyVariables>
                     <castellan.tls.provider>jdk</castellan.tls.provider>
-                  </systemPropertyVariables>
-                </configuration>
-              </execution>
-              <execution>
-                <id>boringssl-mutual-tls</id>
-                <goals>
-                  <goal>test</goal>
-                </goals>
-                <configuration>
-                  <includes>
-                    <include>KafkaClientAuthCompatTest</include>
-                    <include>QuorumTlsAndSaslTest</include>
-                    <include>ZkTlsCompatTest</include>
-                  </includes>
-                  <reportNameSuffix>boringssl-mutual-tls</reportNameSuffix>
-                  <systemPropertyVariables>
-                    <castellan.tls.provider>boringssl</castellan.tls.provider>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

@@ -96,7 +96,6 @@ class BoringSslLibraryTest {
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
     command.addAll(List.of("-cp", System.getProperty("java.class.path")));
-    command.add("-D" + TlsProvider.PROPERTY + "=boringssl");
     command.addAll(List.of(jvmOptions));
     command.add(RuokMain.class.getName());
     command.addAll(List.of(mode, "" + directory.resolve("data"), "" + keys.resolve("own.p12")));
@@ -119,6 +118,7 @@ class BoringSslLibraryTest {
         stores.put(store + "location", arguments[2]);
         stores.put(store + "password", TestKeyStoreGenerator.PASSWORD);
       }
+      stores.put("zookeeper.ssl.clientAuth", "none");
       Map<String, String> lines =
           Map.of(
               "dataDir",

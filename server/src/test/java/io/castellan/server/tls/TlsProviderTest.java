@@ -187,16 +187,17 @@ class TlsProviderTest {
           rsa  | '' | p256 | enabled.protocols=TLSv1.2 | true | anonymous TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384
           p256 | enabled.protocols=TLSv1.2,TLSv1.1,TLSv1 | p256 | '' | true | anonymous TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
           rsa  | cipher.suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384 | p256 | '' | true | anonymous TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
-          rsa  | client.auth=required | p256 | '' | true | CN=p256 TLSv1.3
-          p256 | client.auth=required | rsa | enabled.protocols=TLSv1.2 | true | CN=rsa TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
-          rsa  | client.auth=required | stranger | '' | true | failed
-          rsa  | client.auth=required | stranger | enabled.protocols=TLSv1.2 | true | failed
+          rsa  | client.auth=required | p256 | '' | false | CN=p256 TLSv1.3
+          p256 | client.auth=required | rsa | enabled.protocols=TLSv1.2 | false | CN=rsa TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384
+          rsa  | client.auth=required | stranger | '' | false | failed
+          rsa  | client.auth=required | stranger | enabled.protocols=TLSv1.2 | false | failed
           rsa  | client.auth=requested | p521 | '' | false | CN=p521 TLSv1.3
           rsa  | client.auth=requested | stranger | '' | false | anonymous TLSv1.3
           rsa  | '' | p256 | cipher.suites=TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384 | false | anonymous TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384
           rsa  | enabled.protocols=TLSv1.3 | p256 | enabled.protocols=TLSv1.2 | false | failed
           rsa  | cipher.suites=TLS_AES_256_GCM_SHA384 | p256 | cipher.suites=TLS_AES_128_GCM_SHA256 | false | failed
           rsa+p256 | '' | p256 | cipher.suites=TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 | false | anonymous TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256
+          ed-signed | '' | p256 | truststore.location=$DIR/ed25519 endpoint.identification.algorithm= | true | anonymous TLSv1.3
           ed25519 | '' | p256 | '' | false | anonymous TLSv1.3
           """)
   void clientGetsSameOutcomeAsFromJdk(
@@ -225,11 +226,9 @@ class TlsProviderTest {
           rsa | secure.random.implementation=SHA1PRNG | ssl.secure.random.implementation is set
           rsa | cipher.suites=TLS_AES_256_GCM_SHA384 | only some of the TLS 1.3 cipher suites
           rsa | cipher.suites=TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA384 | the cipher suite TLS_ECDHE_RSA
-          rsa | client.auth=requested | client certificates are optional
-          rsa | client.auth=required | client certificates are required
-          rsa | client.auth=required truststore.location=$DIR/p521 | the key of the certificate [CN=p521]
+          rsa | client.auth=requested | the listener asks for client certificates
+          rsa | client.auth=required | the listener asks for client certificates
           p521 | '' | the key of the certificate [CN=p521]
-          ed-signed | '' | the certificate [CN=ed-signed] is signed with Ed25519
           rsa+p256 | '' | the key store has 2 usable keys
           """)
   void logsWhyJdkIsUsed(String keyStore, String config, String reason) {
@@ -247,7 +246,9 @@ class TlsProviderTest {
   private static void assertUsesJdk(TlsSettings settings, String reason) {
     try (LoggerCapture log = new LoggerCapture(TlsProvider.class)) {
       TlsContext tls = TlsContext.openPreferringBoringSsl(settings, "test");
-      assertFalse(tls.newAcceptHandler(new EmbeddedChannel()) instanceof ClientHelloHandler);
+      assertFalse(
+          tls.newServerHandler(new EmbeddedChannel(), InMemoryTlsHandshake.MODERN_CLIENT)
+              instanceof BoringSslServerHandler);
       assertEquals(1, log.lines().size(), log.lines()::toString);
       assertTrue(log.lines().get(0).contains("because " + reason), log.lines()::toString);
     }
@@ -290,19 +291,16 @@ class TlsProviderTest {
       for (int i = 0; i < 3; i++) {
         Handshake handshake = connect(server, client);
         assertEquals("CN=p256", handshake.peer());
-        assertTrue(handshake.usedBoringSsl());
       }
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"p521", "ed25519"})
-  void clientWithUnsupportedKeyMovesToJdkAfterOneFailure(String clientKey) throws Exception {
+  void firstHandshakeOfClientWithAnyKeySucceedsEvenIfBoringSslIsRequested(String clientKey)
+      throws Exception {
     try (TlsEchoServer server = new TlsEchoServer(preferBoringSsl("rsa", "client.auth=required"))) {
-      assertEquals(FAILED, connect(server, jdk(clientKey, "")).peer());
-      for (int i = 0; i < 2; i++) {
-        assertEquals("CN=" + clientKey, connect(server, jdk(clientKey, "")).peer());
-      }
+      assertEquals("CN=" + clientKey, connect(server, jdk(clientKey, "")).peer());
     }
   }
 
@@ -320,23 +318,6 @@ class TlsProviderTest {
       ExecutionException rejected =
           assertThrows(ExecutionException.class, () -> countBrokers(address, "stranger"));
       assertInstanceOf(SslAuthenticationException.class, rejected.getCause());
-    }
-  }
-
-  @Test
-  void kafkaClientThatAbortsBoringSslHandshakeMovesToJdk(@TempDir Path data) throws Exception {
-    String address = HOST + ":" + FreePorts.free();
-    System.setProperty(TlsProvider.PROPERTY, "boringssl");
-    try (LoggerCapture log = new LoggerCapture(JdkTlsPeers.class)) {
-      Node node = startBroker(data, address, "TLSv1.3");
-      try (node) {
-        assertEquals(1, countBrokers(address, "p256"));
-        assertEquals(List.of(), log.lines());
-        assertEquals(1, countBrokers(address, "p521"));
-        assertEquals(1, log.lines().size(), log.lines()::toString);
-      }
-    } finally {
-      System.clearProperty(TlsProvider.PROPERTY);
     }
   }
 
@@ -398,15 +379,6 @@ class TlsProviderTest {
         HOST);
   }
 
-  @Test
-  void untrustedClientDoesNotMoveItsHostToJdkForGood() throws Exception {
-    try (TlsEchoServer server = new TlsEchoServer(preferBoringSsl("rsa", "client.auth=required"))) {
-      assertEquals(FAILED, connect(server, jdk("stranger", "")).peer());
-      assertEquals("CN=p256", connect(server, jdk("p256", "")).peer());
-      assertTrue(connect(server, jdk("p256", "")).usedBoringSsl());
-    }
-  }
-
   @ParameterizedTest
   @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
   void outgoingConnectionAuthenticatesBothSides(String protocol) throws Exception {
@@ -422,33 +394,18 @@ class TlsProviderTest {
       assertEquals("CN=rsa", server.connectFrom(anyHost, "a.invalid").peer());
       Handshake untrusted = stranger.connectFrom(anyHost, HOST);
       assertEquals(FAILED, untrusted.peer());
-      assertTrue(
-          accepted.usedBoringSsl() && wrongHost.usedBoringSsl() && untrusted.usedBoringSsl());
-    }
-  }
-
-  @Test
-  void outgoingConnectionMovesToJdkIfServerNeedsIt() throws Exception {
-    TlsContext client = preferBoringSsl("p256", "");
-    try (TlsEchoServer server = new TlsEchoServer(jdk("ed25519", ""))) {
-      assertEquals(FAILED, server.connectFrom(client, HOST).peer());
-      assertEquals("CN=ed25519", server.connectFrom(client, HOST).peer());
-      assertEquals("CN=ed25519", server.connectFrom(client, HOST).peer());
     }
   }
 
   /** The JDK ignores the key usage of a certificate that is itself in the trust store. */
-  @Test
-  void peerThatBoringSslRejectsForUnknownReasonMovesToJdkAfterTwoFailures() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"ed25519", "p521", "no-signing"})
+  void firstOutgoingHandshakeSucceedsWithServerThatBoringSslRejects(String key) throws Exception {
     TlsContext client =
         preferBoringSsl(
-            "p256", "truststore.location=$DIR/no-signing endpoint.identification.algorithm=");
-    try (TlsEchoServer server = new TlsEchoServer(jdk("no-signing", "keymanager.algorithm=PKIX"))) {
-      List<Boolean> succeeded = new ArrayList<>();
-      for (int i = 0; i < 6; i++) {
-        succeeded.add(!server.connectFrom(client, HOST).peer().equals(FAILED));
-      }
-      assertEquals(List.of(false, true, false, true, true, true), succeeded);
+            "p256", "truststore.location=$DIR/" + key + " endpoint.identification.algorithm=");
+    try (TlsEchoServer server = new TlsEchoServer(jdk(key, "keymanager.algorithm=PKIX"))) {
+      assertEquals("CN=" + key, server.connectFrom(client, HOST).peer());
     }
   }
 
@@ -473,7 +430,6 @@ class TlsProviderTest {
       // The certificate of "ca" is trusted, but names no host.
       Handshake rejected = connect(server, jdk("ca", ""));
       assertEquals(FAILED, rejected.peer());
-      assertTrue(rejected.usedBoringSsl());
     }
   }
 
@@ -498,11 +454,11 @@ class TlsProviderTest {
   @Test
   void releasesNativeEnginesOfClosedAndFailedConnections() throws Exception {
     List<Handshake> handshakes = new ArrayList<>();
-    try (TlsEchoServer server = new TlsEchoServer(preferBoringSsl("rsa", "client.auth=required"))) {
-      handshakes.add(server.connectFrom(preferBoringSsl("p256", ""), HOST));
+    try (TlsEchoServer server = new TlsEchoServer(preferBoringSsl("rsa", ""))) {
+      server.connectFrom(jdk("p256", ""), HOST);
       handshakes.add(server.nextHandshake());
       handshakes.add(connect(server, jdk("p256", "")));
-      handshakes.add(server.connectFrom(preferBoringSsl("p256", ""), "a.invalid"));
+      assertEquals(FAILED, server.connectFrom(jdk("p256", ""), "a.invalid").peer());
       handshakes.add(server.nextHandshake());
       server.disconnectClients();
       long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(30);

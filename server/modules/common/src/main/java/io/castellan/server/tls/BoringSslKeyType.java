@@ -8,8 +8,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The types of certificate key with which BoringSSL both signs and verifies handshakes. The JDK has
- * more: P-521, EdDSA, RSASSA-PSS and DSA.
+ * The types of certificate key with which BoringSSL signs handshakes. The JDK has more: P-521,
+ * EdDSA, RSASSA-PSS and DSA.
  */
 enum BoringSslKeyType {
   /**

@@ -56,8 +56,7 @@ record BoringSslParameters(List<String> protocols, List<String> cipherSuites, Li
           new Group("secp521r1", 25));
 
   /**
-   * Returns the BoringSSL parameters that match the JDK's TLS config for the client or the server
-   * side of a connection.
+   * Returns the BoringSSL parameters that match a listener's config in the JDK.
    *
    * @param configured an engine with the configured protocols and cipher suites
    * @param defaults an engine with the JDK's defaults, from which disabled algorithms are missing
@@ -135,7 +134,7 @@ record BoringSslParameters(List<String> protocols, List<String> cipherSuites, Li
   }
 
   /** Returns whether BoringSSL is used for a cipher suite. */
-  static boolean supports(String cipherSuite) {
+  private static boolean supports(String cipherSuite) {
     return TLS_1_3_SUITES.containsKey(cipherSuite) || TLS_1_2_SUITES.containsKey(cipherSuite);
   }
 

@@ -1,6 +1,7 @@
 package io.castellan.server.tls;
 
 import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -9,13 +10,15 @@ import org.jspecify.annotations.Nullable;
  * The options that a TLS client offers in its first message (RFC 8446, 4.1.2), as IANA codes.
  *
  * @param limitsRecordSize whether the client asks for a maximum fragment length (RFC 6066)
+ * @param serverName the host name that the client asks for (SNI), or empty
  */
 record ClientHello(
     Set<Integer> versions,
     Set<Integer> cipherSuites,
     Set<Integer> groups,
     Set<Integer> signatureSchemes,
-    boolean limitsRecordSize) {
+    boolean limitsRecordSize,
+    String serverName) {
   static final int TLS_1_2 = 0x0303;
   static final int TLS_1_3 = 0x0304;
 
@@ -25,6 +28,7 @@ record ClientHello(
   private static final int CLIENT_HELLO = 1;
   private static final int RANDOM_BYTES = 32;
 
+  private static final int SERVER_NAME = 0;
   private static final int MAX_FRAGMENT_LENGTH = 1;
   private static final int SUPPORTED_GROUPS = 10;
   private static final int SIGNATURE_ALGORITHMS = 13;
@@ -70,11 +74,16 @@ record ClientHello(
     Set<Integer> groups = Set.of();
     Set<Integer> signatureSchemes = Set.of();
     boolean limitsRecordSize = false;
+    String serverName = "";
     ByteBuf extensions = in.readSlice(in.readUnsignedShort());
     while (extensions.isReadable()) {
       int type = extensions.readUnsignedShort();
       ByteBuf data = extensions.readSlice(extensions.readUnsignedShort());
       switch (type) {
+        case SERVER_NAME -> {
+          data.skipBytes(Short.BYTES + 1); // The length of the list, and the type of its only name.
+          serverName = data.readSlice(data.readUnsignedShort()).toString(StandardCharsets.US_ASCII);
+        }
         case MAX_FRAGMENT_LENGTH -> limitsRecordSize = true;
         case SUPPORTED_GROUPS -> groups = readCodes(data, data.readUnsignedShort());
         case SIGNATURE_ALGORITHMS -> signatureSchemes = readCodes(data, data.readUnsignedShort());
@@ -82,7 +91,8 @@ record ClientHello(
         default -> {}
       }
     }
-    return new ClientHello(versions, cipherSuites, groups, signatureSchemes, limitsRecordSize);
+    return new ClientHello(
+        versions, cipherSuites, groups, signatureSchemes, limitsRecordSize, serverName);
   }
 
   private static Set<Integer> readCodes(ByteBuf in, int bytes) {

@@ -4,14 +4,13 @@ import java.net.Socket;
 import java.security.Principal;
 import java.security.PrivateKey;
 import java.security.cert.X509Certificate;
-import java.util.Arrays;
 import java.util.List;
 import javax.net.ssl.X509KeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key manager with one key. It always returns the same objects, so Netty converts them to
- * BoringSSL's format only once.
+ * A server's key manager with one key. It always returns the same objects, so Netty converts them
+ * to BoringSSL's format only once.
  */
 final class FixedKeyManager implements X509KeyManager {
   private static final String ALIAS = "key";
@@ -27,21 +26,13 @@ final class FixedKeyManager implements X509KeyManager {
   @Override
   public @Nullable String chooseServerAlias(
       String keyType, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    boolean acceptedIssuer =
-        issuers == null
-            || issuers.length == 0
-            || chain.stream()
-                .map(X509Certificate::getIssuerX500Principal)
-                .anyMatch(Arrays.asList(issuers)::contains);
-    return acceptedIssuer && key.getAlgorithm().equals(keyType) ? ALIAS : null;
+    return key.getAlgorithm().equals(keyType) ? ALIAS : null;
   }
 
   @Override
   public @Nullable String chooseClientAlias(
       String[] keyTypes, Principal @Nullable [] issuers, @Nullable Socket socket) {
-    return Arrays.asList(keyTypes).contains(key.getAlgorithm())
-        ? chooseServerAlias(key.getAlgorithm(), issuers, socket)
-        : null;
+    return null;
   }
 
   @Override
@@ -51,7 +42,7 @@ final class FixedKeyManager implements X509KeyManager {
 
   @Override
   public String @Nullable [] getClientAliases(String keyType, Principal @Nullable [] issuers) {
-    return getServerAliases(keyType, issuers);
+    return null;
   }
 
   @Override

@@ -24,7 +24,7 @@ record JdkTlsContext(
     @Nullable X509KeyManager keyManager,
     X509TrustManager trustManager) {
 
-  private static final List<String> KEY_TYPES = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS", "DSA");
+  static final List<String> KEY_TYPES = List.of("RSA", "EC", "EdDSA", "RSASSA-PSS", "DSA");
 
   /** Returns the aliases of the usable keys. */
   List<String> aliases() {
@@ -53,8 +53,12 @@ record JdkTlsContext(
         : this;
   }
 
-  SslHandler newServerHandler(String clientHost) {
-    return new SslHandler(newServerEngine(clientHost), BlockingTaskThreadPools.cpu());
+  SslHandler newServerHandler(String clientHost, @Nullable ClientHello hello) {
+    SSLEngine engine = newServerEngine(clientHost);
+    if (hello != null && keyManager instanceof ServerNameKeyManager) {
+      ServerNameKeyManager.setServerName(engine, hello.serverName());
+    }
+    return new SslHandler(engine, BlockingTaskThreadPools.cpu());
   }
 
   SslHandler newClientHandler(String host, int port) {

@@ -22,6 +22,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509ExtendedKeyManager;
 import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509KeyManager;
 import javax.net.ssl.X509TrustManager;
@@ -37,6 +38,13 @@ final class SslContextFactory {
         settings.keys().isGiven()
             ? KeyStoreLoader.keyManagers(settings.keys(), keyManagers(algorithms))
             : null;
+    // SunX509 ignores server names.
+    if (keys != null
+        && keys.length > 0
+        && keys[0] instanceof X509ExtendedKeyManager extended
+        && !algorithms.keyManager().equalsIgnoreCase("SunX509")) {
+      keys[0] = ServerNameKeyManager.wrapIfSeveralKeys(extended);
+    }
     KeyStore trusted =
         settings.trust().isGiven() ? KeyStoreLoader.trustStore(settings.trust()) : null;
     SSLContext context = context(settings);

@@ -2,7 +2,6 @@ package io.castellan.server.tls;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.TlsSettings;
-import io.castellan.server.lifecycle.EmbeddedModeFlag;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
@@ -94,10 +93,10 @@ public final class TlsContext {
   }
 
   /**
-   * Like {@link #openServer}, for the ports and connections that carry the servers' traffic. They
-   * use BoringSSL if it loads and can follow the config exactly.
+   * Like {@link #openServer}, for the ports that carry the servers' traffic. Their incoming
+   * connections use BoringSSL if it loads and can follow the config exactly.
    *
-   * @param endpoint names the listener or the connections in the log
+   * @param endpoint names the listener in the log
    */
   public static TlsContext openPreferringBoringSsl(TlsSettings settings, String endpoint) {
     return new TlsContext(settings, Role.SERVER, endpoint);
@@ -106,8 +105,10 @@ public final class TlsContext {
   /**
    * Like {@link #openPreferringBoringSsl}, for connections between the servers of a cluster. Store
    * files with which the servers would reject each other are not reloaded.
+   *
+   * @param endpoint null if the context is only for outgoing connections
    */
-  public static TlsContext openForPeers(TlsSettings settings, String endpoint) {
+  public static TlsContext openForPeers(TlsSettings settings, @Nullable String endpoint) {
     return new TlsContext(settings, Role.PEER, endpoint);
   }
 
@@ -137,16 +138,6 @@ public final class TlsContext {
         .filter(issuer -> TlsChecks.rejection(List.of(issuer), jdk) == null)
         .map(PemParser::format)
         .collect(Collectors.joining());
-  }
-
-  /**
-   * Lets clients name a host with an underscore in their ClientHello. The JDK fails such handshakes
-   * unless it ignores server names in the whole process, which is decided at the first handshake.
-   */
-  public static void acceptServerName(String host) {
-    if (host.contains("_") && !EmbeddedModeFlag.isEnabled()) {
-      System.getProperties().putIfAbsent(TlsProvider.IGNORED_EXTENSIONS, TlsProvider.SERVER_NAME);
-    }
   }
 
   private Providers providersOf(JdkTlsContext jdk) {
@@ -181,7 +172,8 @@ public final class TlsContext {
 
   /** Creates the first TLS handler of an incoming connection. */
   ChannelHandler newAcceptHandler(Channel channel) {
-    return current().boringSsl() == null
+    Providers now = current();
+    return now.boringSsl() == null && !(now.jdk().keyManager() instanceof ServerNameKeyManager)
         ? newServerHandler(channel, null)
         : new ClientHelloHandler(this);
   }
@@ -198,20 +190,18 @@ public final class TlsContext {
             : "";
     Providers now = providers;
     return now.boringSsl() == null
-        ? now.jdk().newServerHandler(host)
+        ? now.jdk().newServerHandler(host, hello)
         : now.boringSsl().newServerHandler(channel.alloc(), host, hello);
   }
 
   /**
-   * Creates the SslHandler for an outgoing connection.
+   * Creates the SslHandler for an outgoing connection. It always uses the JDK, because the server's
+   * key is not known in advance, and BoringSSL cannot verify every type.
    *
    * @param host the server's host name or address
    */
-  SslHandler newClientHandler(Channel channel, String host, int port) {
-    Providers now = current();
-    return now.boringSsl() == null || host.contains("_")
-        ? now.jdk().newClientHandler(host, port)
-        : now.boringSsl().newClientHandler(channel.alloc(), host, port);
+  SslHandler newClientHandler(String host, int port) {
+    return current().jdk().newClientHandler(host, port);
   }
 
   /** Returns an {@code SSLContext} that uses the most recently loaded key store and trust store. */
@@ -280,7 +270,7 @@ public final class TlsContext {
   public void connect(Channel channel, String host, int port) {
     channel
         .pipeline()
-        .addLast(newClientHandler(channel, host, port))
+        .addLast(newClientHandler(host, port))
         .addLast(new TlsHandshakeMonitor(TlsHandshakeListener.NO_OP));
   }
 

@@ -9,11 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Chooses between BoringSSL and the JDK for one TLS config. */
+/** Chooses between BoringSSL and the JDK for one listener. */
 final class TlsProvider {
   static final String PROPERTY = "castellan.tls.provider";
-  static final String IGNORED_EXTENSIONS = "jdk.tls.server.disableExtensions";
-  static final String SERVER_NAME = "server_name";
 
   private static final Logger log = LoggerFactory.getLogger(TlsProvider.class);
 
@@ -30,7 +28,7 @@ final class TlsProvider {
    * Returns a BoringSSL context that matches the JDK's, or null if the JDK must serve this config.
    * Logs the choice.
    *
-   * @param endpoint names the listener or the connections in the log
+   * @param endpoint names the listener in the log
    */
   static @Nullable BoringSslContext tryBoringSsl(JdkTlsContext jdk, String endpoint) {
     try {
@@ -62,6 +60,11 @@ final class TlsProvider {
       throw new BoringSslUnusableException(
           "the provider " + algorithms.provider() + " is configured");
     }
+    if (jdk.settings().clientCertificates() != TlsSettings.ClientCertificates.NONE) {
+      // BoringSSL cannot verify P-521, EdDSA, RSASSA-PSS or DSA keys, and a ClientHello does not
+      // reveal the client's key. Such a client would fail, or silently lose its principal.
+      throw new BoringSslUnusableException("the listener asks for client certificates");
+    }
     if (!algorithms.secureRandom().isEmpty()) {
       throw new BoringSslUnusableException("ssl.secure.random.implementation is set");
     }
@@ -81,22 +84,17 @@ final class TlsProvider {
   }
 
   private static boolean configuresJdkTls(String property) {
-    if (property.equals(IGNORED_EXTENSIONS)) {
+    if (property.equals("jdk.tls.server.disableExtensions")) {
       // BoringSSL serves only stores with one key, so it has no use for the server name either.
-      return !SERVER_NAME.equals(System.getProperty(property));
+      return !"server_name".equals(System.getProperty(property));
     }
     return (property.startsWith("jdk.tls.") && !COMPATIBLE_PROPERTIES.contains(property))
         || property.startsWith("jsse.")
         || property.equals("javax.net.debug");
   }
 
-  /** Returns whether the operator has chosen BoringSSL for mutual TLS as well. */
-  static boolean isBoringSslRequested() {
-    return "boringssl".equalsIgnoreCase(System.getProperty(PROPERTY));
-  }
-
   /**
-   * Checks the value of {@link #PROPERTY}.
+   * Checks the value of {@link #PROPERTY}. {@code boringssl} means the same as {@code auto}.
    *
    * @throws ConfigException if it is invalid
    */
@@ -104,7 +102,7 @@ final class TlsProvider {
     String value = System.getProperty(PROPERTY, "auto");
     if (!value.equalsIgnoreCase("auto")
         && !value.equalsIgnoreCase("jdk")
-        && !isBoringSslRequested()) {
+        && !value.equalsIgnoreCase("boringssl")) {
       throw new ConfigException(
           "-D%s is set to %s. Set it to auto, boringssl or jdk".formatted(PROPERTY, value));
     }

@@ -17,14 +17,20 @@ import org.slf4j.LoggerFactory;
  * <p>After the first handshake, this handler disables all cipher suites of the SSLEngine. The
  * established session keeps working, but any further handshake fails with an alert before the key
  * exchange. Unlike {@code jdk.tls.rejectClientInitiatedRenegotiation}, this does not affect the
- * rest of the JVM. BoringSSL always rejects renegotiation, so there this handler only logs it.
+ * rest of the JVM. BoringSSL always rejects renegotiation, so there this handler only brings that
+ * error, or any other invalid record, to light.
  */
 final class TlsRenegotiationGuard extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(TlsRenegotiationGuard.class);
 
   private static final String BORINGSSL_REASON = "NO_RENEGOTIATION";
 
-  private TlsRenegotiationGuard() {}
+  private final boolean boringSsl;
+  private boolean decrypted;
+
+  private TlsRenegotiationGuard(boolean boringSsl) {
+    this.boringSsl = boringSsl;
+  }
 
   /**
    * Blocks TLS renegotiation on the server side of a connection whose handshake has just succeeded.
@@ -35,13 +41,31 @@ final class TlsRenegotiationGuard extends ChannelInboundHandlerAdapter {
       return;
     }
     SSLEngine engine = tls.engine();
-    // TLS 1.3 has no renegotiation, only key updates.
-    if (!engine.getUseClientMode() && !engine.getSession().getProtocol().equals("TLSv1.3")) {
-      if (!(tls instanceof BoringSslServerHandler)) {
-        engine.setEnabledCipherSuites(new String[0]);
+    boolean boringSsl = tls instanceof BoringSslServerHandler;
+    if (!boringSsl) {
+      // TLS 1.3 has no renegotiation, only key updates.
+      if (engine.getUseClientMode() || engine.getSession().getProtocol().equals("TLSv1.3")) {
+        return;
       }
-      context.pipeline().addAfter(context.name(), null, new TlsRenegotiationGuard());
+      engine.setEnabledCipherSuites(new String[0]);
     }
+    context.pipeline().addAfter(context.name(), null, new TlsRenegotiationGuard(boringSsl));
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object plaintext) {
+    decrypted = true;
+    context.fireChannelRead(plaintext);
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    if (boringSsl && !decrypted) {
+      // BoringSSL may have rejected a record. Netty's engine reports that only on the next write.
+      context.flush();
+    }
+    decrypted = false;
+    context.fireChannelReadComplete();
   }
 
   @Override

@@ -7,9 +7,10 @@
  * error is logged and the old store stays in use.
  *
  * <p>The JDK's SSLEngine defines the behaviour. BoringSSL, which needs much less CPU time, takes
- * over wherever it does the same. {@code TlsProvider} decides that for a config, {@code
- * ClientHelloHandler} for a client, and {@code JdkTlsPeers} after a failed handshake. The library
- * is linked statically, so it does not depend on the machine's OpenSSL.
+ * over the incoming connections of a listener if it does the same. {@code TlsProvider} decides that
+ * for the listener. {@code ClientHelloHandler} leaves a client to the JDK if it offers nothing that
+ * BoringSSL has, which is known before the handshake starts. The library is linked statically, so
+ * it does not depend on the machine's OpenSSL.
  */
 @NullMarked
 package io.castellan.server.tls;

@@ -16,10 +16,15 @@ final class InMemoryTlsHandshake {
   private static final int BYTES = 1 << 16;
   private static final int ROUNDS = 100;
 
-  /** Offers TLS_AES_128_GCM_SHA256, x25519, and ECDSA with P-256 or P-384. */
-  private static final ClientHello MODERN_CLIENT =
+  /** Offers TLS_AES_128_GCM_SHA256, x25519, ECDSA with P-256 or P-384, and RSA. */
+  static final ClientHello MODERN_CLIENT =
       new ClientHello(
-          Set.of(ClientHello.TLS_1_3), Set.of(0x1301), Set.of(29), Set.of(0x0403, 0x0503), false);
+          Set.of(ClientHello.TLS_1_3),
+          Set.of(0x1301),
+          Set.of(29),
+          Set.of(0x0403, 0x0503, 0x0804),
+          false,
+          "");
 
   private InMemoryTlsHandshake() {}
 
@@ -29,23 +34,9 @@ final class InMemoryTlsHandshake {
    */
   static boolean succeeds(TlsSettings server, TlsSettings client, String host) {
     boolean withJdk = succeeds(TlsContext.open(server), TlsContext.open(client), host);
-    // A client without a key store never uses BoringSSL.
-    TlsSettings clientWithKey =
-        new TlsSettings(
-            server.keys(),
-            client.trust(),
-            client.protocols(),
-            client.cipherSuites(),
-            client.clientCertificates(),
-            client.names(),
-            client.revocation(),
-            client.reloads(),
-            client.algorithms());
     boolean withBoringSsl =
         succeeds(
-            TlsContext.openPreferringBoringSsl(server, "server"),
-            TlsContext.openPreferringBoringSsl(clientWithKey, "client"),
-            host);
+            TlsContext.openPreferringBoringSsl(server, "server"), TlsContext.open(client), host);
     assertEquals(withJdk, withBoringSsl, "outcome with BoringSSL");
     return withJdk;
   }
@@ -53,7 +44,7 @@ final class InMemoryTlsHandshake {
   private static boolean succeeds(TlsContext server, TlsContext client, String host) {
     EmbeddedChannel channel = new EmbeddedChannel();
     SSLEngine accepting = server.newServerHandler(channel, MODERN_CLIENT).engine();
-    SSLEngine connecting = client.newClientHandler(channel, host, 1).engine();
+    SSLEngine connecting = client.newClientHandler(host, 1).engine();
     try {
       return succeeds(accepting, connecting);
     } finally {

@@ -19,12 +19,10 @@ import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that stores which would fail every handshake are refused, at the start and later. */
-@ExtendWith(RequestBoringSsl.class)
 @Timeout(300)
 class TlsChecksTest {
   private static final TlsStore NONE = new TlsStore("ssl.truststore", "", "", "", "", "", "");

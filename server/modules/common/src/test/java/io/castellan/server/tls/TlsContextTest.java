@@ -24,13 +24,11 @@ import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Checks that every kind of key store loads, and that each config error is reported in one line.
  */
-@ExtendWith(RequestBoringSsl.class)
 class TlsContextTest {
   private static final TlsStore NONE = new TlsStore("ssl.trustStore", "", "", "", "", "", "");
 

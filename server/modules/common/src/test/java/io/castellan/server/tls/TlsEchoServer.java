@@ -141,5 +141,11 @@ final class TlsEchoServer implements AutoCloseable {
     public void channelRead(ChannelHandlerContext context, Object bytes) {
       context.writeAndFlush(bytes);
     }
+
+    /** Closes the connection, as the servers' own handlers do. */
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      context.close();
+    }
   }
 }

@@ -11,7 +11,6 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.config.dynamic.AllowedCertificateChanges;
-import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -19,14 +18,12 @@ import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests hostname verification and the other TLS config properties, from parsing the config through
  * to the handshake.
  */
-@ExtendWith(RequestBoringSsl.class)
 class TlsHostnameVerificationTest {
   private static final String FIPS = "zookeeper.fips-mode";
 
@@ -142,7 +139,7 @@ class TlsHostnameVerificationTest {
     List<String> enabled =
         List.of(
             TlsContext.open(old)
-                .newClientHandler(new EmbeddedChannel(), "localhost", 1)
+                .newClientHandler("localhost", 1)
                 .engine()
                 .getEnabledProtocols());
     assertEquals(List.of("TLSv1.2"), enabled);

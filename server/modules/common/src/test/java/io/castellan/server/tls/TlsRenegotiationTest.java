@@ -7,13 +7,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.logging.LoggerCapture;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.Map;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,7 +24,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests TLS renegotiation and key updates against an echo server that is set up with {@link
  * ListenerTlsMode}.
  */
-@ExtendWith(RequestBoringSsl.class)
 class TlsRenegotiationTest {
   @TempDir private static Path directory;
 
@@ -69,6 +70,18 @@ class TlsRenegotiationTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"TLSv1.2", "TLSv1.3"})
+  void invalidRecordClosesTheConnection(String protocol) throws Exception {
+    TlsContext tls = tls(protocol);
+    try (TlsEchoServer server = new TlsEchoServer(tls);
+        Socket plain = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
+      assertEquals(7, echo((SSLSocket) tls.secure(plain, "127.0.0.1", server.port())));
+      plain.getOutputStream().write(Arrays.copyOf(new byte[] {23, 3, 3, 0, 64}, 5 + 64));
+      assertTrue(plain.getInputStream().readAllBytes().length > 0, "an alert, then the end");
+    }
+  }
+
   private static int echo(SSLSocket socket) throws IOException {
     socket.setSoTimeout(30_000);
     socket.getOutputStream().write(7);
@@ -80,11 +93,18 @@ class TlsRenegotiationTest {
     return TlsContext.openPreferringBoringSsl(
         ZooTls.ofClient(
             Map.of(
-                "zookeeper.ssl.protocol", protocol,
-                "zookeeper.ssl.keyStore.location", store,
-                "zookeeper.ssl.keyStore.password", TestKeyStoreGenerator.PASSWORD,
-                "zookeeper.ssl.trustStore.location", store,
-                "zookeeper.ssl.trustStore.password", TestKeyStoreGenerator.PASSWORD)),
+                "zookeeper.ssl.protocol",
+                protocol,
+                "zookeeper.ssl.clientAuth",
+                "none",
+                "zookeeper.ssl.keyStore.location",
+                store,
+                "zookeeper.ssl.keyStore.password",
+                TestKeyStoreGenerator.PASSWORD,
+                "zookeeper.ssl.trustStore.location",
+                store,
+                "zookeeper.ssl.trustStore.password",
+                TestKeyStoreGenerator.PASSWORD)),
         "test");
   }
 }

@@ -114,7 +114,7 @@ public final class ListenerSecurityFactory {
     TlsContext tls =
         security.tls() == null
             ? null
-            : TlsContext.openForPeers(security.tls(), "connections to listener " + listener);
+            : TlsContext.openForPeers(security.tls(), /* endpoint= */ null);
     ListenerSecurity.Sasl sasl = security.sasl();
     if (sasl == null) {
       return new ClientSecurityInitializer(tls, null, 0, codecs);

@@ -81,7 +81,6 @@ public final class ListenerSecurityManager implements AutoCloseable {
     this.securityFactory = securityFactory;
     this.codecs = codecs;
     this.settings = config.listeners();
-    settings.advertised().forEach(endpoint -> TlsContext.acceptServerName(endpoint.host()));
     try {
       for (Endpoint endpoint : settings.listeners()) {
         open(endpoint.name(), settings.security(endpoint.name()), settings);
