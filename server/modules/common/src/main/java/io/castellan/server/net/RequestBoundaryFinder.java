@@ -43,6 +43,6 @@ public interface RequestBoundaryFinder {
    *     time
    */
   static RequestBoundaryFinder lengthPrefixed(int requestsPerChunk) {
-    return new LengthPrefixedRequestBoundaryFinder(requestsPerChunk);
+    return new FrameBoundaries(requestsPerChunk);
   }
 }

@@ -241,7 +241,7 @@ class InboundBackpressureHandlerTest {
                 ReferenceCountUtil.release(chunk);
               }
             });
-    int large = LengthPrefixedRequestBoundaryFinder.LARGE_BYTES;
+    int large = FrameBoundaries.LARGE_BYTES;
     for (int i = 0; i < 2; i++) {
       connection.channel.writeInbound(Unpooled.buffer().writeInt(large));
       connection.channel.writeInbound(Unpooled.buffer().writeZero(large));

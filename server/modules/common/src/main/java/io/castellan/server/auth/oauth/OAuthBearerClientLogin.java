@@ -102,14 +102,14 @@ public final class OAuthBearerClientLogin implements SaslClientLogin {
     public byte[] evaluateChallenge(byte[] challenge) {
       if (!tokenSent) {
         tokenSent = true;
-        return OAuthBearerInitialClientMessage.encode(token.value(), extensions);
+        return OAuthBearerClientMessage.encode(token.value(), extensions);
       }
       // An empty challenge means success. A non-empty challenge is an error message, which the
       // client must acknowledge before the broker fails the authentication.
       complete = challenge.length == 0;
       return complete
           ? new byte[0]
-          : OAuthBearerInitialClientMessage.SEPARATOR.getBytes(StandardCharsets.UTF_8);
+          : OAuthBearerClientMessage.SEPARATOR.getBytes(StandardCharsets.UTF_8);
     }
 
     @Override

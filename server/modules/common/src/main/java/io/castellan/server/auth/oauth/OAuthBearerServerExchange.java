@@ -32,7 +32,7 @@ final class OAuthBearerServerExchange implements SaslServerExchange {
       throw new SaslAuthenticationException(
           String.valueOf(rejection.getMessage()), rejection.errorResponse());
     }
-    OAuthBearerInitialClientMessage response = OAuthBearerInitialClientMessage.parse(message);
+    OAuthBearerClientMessage response = OAuthBearerClientMessage.parse(message);
     if (response == null) {
       throw new SaslException("Invalid SASL/OAUTHBEARER message: a bearer token is required");
     }

@@ -44,7 +44,7 @@ public final class SignedOAuthBearerMechanism implements SaslServerMechanism {
    */
   @Override
   public @Nullable CompletionStage<?> prepare(byte[] message) {
-    OAuthBearerInitialClientMessage response = OAuthBearerInitialClientMessage.parse(message);
+    OAuthBearerClientMessage response = OAuthBearerClientMessage.parse(message);
     try {
       String keyId =
           response == null ? "" : UnverifiedJwt.parse(response.token()).headerText("kid");

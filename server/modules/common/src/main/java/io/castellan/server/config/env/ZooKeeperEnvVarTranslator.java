@@ -250,7 +250,7 @@ final class ZooKeeperEnvVarTranslator {
               + ": a reconfig is not saved, because there is no zoo.cfg. After one, update the"
               + " server list in the variables before any server restarts");
     }
-    new ZooKeeperSecurityEnvVarTranslator(variables, config, setup).apply();
+    new ZkSecurityEnvVarTranslator(variables, config, setup).apply();
   }
 
   /**

@@ -102,7 +102,7 @@ class SignedOAuthBearerMechanismTest {
 
   private static SaslServerExchange present(SaslServerMechanism mechanism, String token)
       throws Exception {
-    byte[] message = OAuthBearerInitialClientMessage.encode(token, Map.of("traceId", "1"));
+    byte[] message = OAuthBearerClientMessage.encode(token, Map.of("traceId", "1"));
     CompletionStage<?> prepared = mechanism.prepare(message);
     if (prepared != null) {
       prepared.toCompletableFuture().get();

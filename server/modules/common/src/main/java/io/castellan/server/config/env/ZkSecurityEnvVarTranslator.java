@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.regex.Pattern;
 
 /** Translates the SASL and TLS variables of Bitnami's ZooKeeper image. */
-final class ZooKeeperSecurityEnvVarTranslator {
+final class ZkSecurityEnvVarTranslator {
   private static final String CLIENT_AUTH = "ZOO_ENABLE_AUTH";
   private static final String QUORUM_AUTH = "ZOO_ENABLE_QUORUM_AUTH";
   private static final String CLIENT_TLS = "ZOO_TLS_CLIENT_ENABLE";
@@ -16,7 +16,7 @@ final class ZooKeeperSecurityEnvVarTranslator {
   private final OriginTrackedProperties config;
   private final EnvironmentDrivenServerSetup setup;
 
-  ZooKeeperSecurityEnvVarTranslator(
+  ZkSecurityEnvVarTranslator(
       EnvironmentVariables variables,
       OriginTrackedProperties config,
       EnvironmentDrivenServerSetup setup) {

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param authorizationId the identity that the client requests, or empty for the token's own
  */
-record OAuthBearerInitialClientMessage(String authorizationId, String token) {
+record OAuthBearerClientMessage(String authorizationId, String token) {
   /**
    * The byte that separates the fields of an OAUTHBEARER message. A message with only this byte
    * acknowledges the server's error challenge.
@@ -26,7 +26,7 @@ record OAuthBearerInitialClientMessage(String authorizationId, String token) {
    * Parses the client's first OAUTHBEARER message, or returns null if it is malformed. SASL
    * extensions (KIP-342) are ignored.
    */
-  static @Nullable OAuthBearerInitialClientMessage parse(byte[] message) {
+  static @Nullable OAuthBearerClientMessage parse(byte[] message) {
     String[] fields = new String(message, StandardCharsets.UTF_8).split(SEPARATOR, -1);
     Matcher header = GS2_HEADER.matcher(fields[0]);
     if (!header.matches()) {
@@ -36,7 +36,7 @@ record OAuthBearerInitialClientMessage(String authorizationId, String token) {
       Matcher token = TOKEN.matcher(field);
       if (token.matches()) {
         String requested = Objects.requireNonNullElse(header.group(1), "");
-        return new OAuthBearerInitialClientMessage(
+        return new OAuthBearerClientMessage(
             requested.replace("=2C", ",").replace("=3D", "="), token.group(1));
       }
     }
@@ -56,6 +56,6 @@ record OAuthBearerInitialClientMessage(String authorizationId, String token) {
   /** Returns a string for logging. It omits the OAuth bearer token, which is a secret. */
   @Override
   public String toString() {
-    return "OAuthBearerInitialClientMessage[" + authorizationId + "]";
+    return "OAuthBearerClientMessage[" + authorizationId + "]";
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.net;
 import io.netty.buffer.ByteBuf;
 
 /** Finds the ends of length-prefixed frames in a stream, without copying or keeping any bytes. */
-final class LengthPrefixedRequestBoundaryFinder implements RequestBoundaryFinder {
+final class FrameBoundaries implements RequestBoundaryFinder {
   /**
    * The size at which a request counts as large. Such a request does not fit into one socket read,
    * so its length is known before its last bytes arrive.
@@ -28,7 +28,7 @@ final class LengthPrefixedRequestBoundaryFinder implements RequestBoundaryFinder
 
   private long bodyBytesSeen;
 
-  LengthPrefixedRequestBoundaryFinder(int requestsPerChunk) {
+  FrameBoundaries(int requestsPerChunk) {
     this.requestsPerChunk = requestsPerChunk;
   }
 
