@@ -96,7 +96,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   }
 
   /** An action on a consumer, share or streams group. */
-  public interface GroupAction<G extends ModernGroup> {
+  public interface GroupAction<G extends ModernGroup<?, ?>> {
     /** Runs the action on the shard's lane. */
     void run(G group);
   }
@@ -109,7 +109,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
    * @param createIfAbsent whether to create the group if it does not exist or holds only offsets
    * @param onError called instead of the action if no group of this type exists or can be created
    */
-  public <G extends ModernGroup> void withGroup(
+  public <G extends ModernGroup<?, ?>> void withGroup(
       String groupId,
       GroupKind kind,
       Class<G> type,

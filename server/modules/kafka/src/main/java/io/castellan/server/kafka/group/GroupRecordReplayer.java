@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class GroupRecordReplayer {
   private final GroupRegistry groups;
   private final Map<String, PersistedClassicGroup> storedGroups = new HashMap<>();
-  private final Map<GroupKind, Map<String, ModernGroup>> modernGroups =
+  private final Map<GroupKind, Map<String, ModernGroup<?, ?>>> modernGroups =
       new EnumMap<>(GroupKind.class);
   private final OffsetCommitRecordReplayer storedOffsets = new OffsetCommitRecordReplayer();
 
@@ -64,9 +64,9 @@ final class GroupRecordReplayer {
     // member id.
     String groupId = readString(in);
     if (kind != GroupKind.CLASSIC) {
-      Map<String, ModernGroup> ofKind =
+      Map<String, ModernGroup<?, ?>> ofKind =
           modernGroups.computeIfAbsent(kind, unused -> new HashMap<>());
-      ModernGroup group = ofKind.computeIfAbsent(groupId, id -> groups.create(id, kind));
+      ModernGroup<?, ?> group = ofKind.computeIfAbsent(groupId, id -> groups.create(id, kind));
       long before = bytes(group);
       group.load(version, in.isReadable() ? readString(in) : "", valueBuffer);
       storedGroupBytes += bytes(group) - before;
@@ -81,7 +81,7 @@ final class GroupRecordReplayer {
     }
   }
 
-  private static long bytes(ModernGroup group) {
+  private static long bytes(ModernGroup<?, ?> group) {
     return group.hasRecords()
         ? HeapSize.ofString(group.id()) + group.heapBytes() + group.memberBytes()
         : 0;

@@ -87,7 +87,7 @@ final class GroupRegistry {
   }
 
   /** Creates a consumer, share or streams group without registering it. */
-  ModernGroup create(String groupId, GroupKind kind) {
+  ModernGroup<?, ?> create(String groupId, GroupKind kind) {
     ModernGroup.Factory factory = factories.get(kind);
     if (factory == null) {
       throw new IllegalArgumentException("Group type is not enabled: " + kind);

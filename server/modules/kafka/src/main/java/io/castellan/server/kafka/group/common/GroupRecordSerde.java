@@ -5,7 +5,6 @@ import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,18 +56,6 @@ public final class GroupRecordSerde {
   /** Deserializes a key or value, starting at its version prefix. */
   public static <T extends Record> T read(Class<T> type, ByteBuf in) {
     return CODECS.of(type, in.readShort()).read(in);
-  }
-
-  /**
-   * Deserializes a log record's value and converts it to the in-memory value that a {@link
-   * LogBackedGroupMetadataMap} holds.
-   *
-   * @param value the value, starting at its version prefix; null for a tombstone, in which case
-   *     null is returned
-   */
-  public static <T extends Record, V> @Nullable V readRow(
-      @Nullable ByteBuf value, Class<T> type, Function<T, V> toRow) {
-    return value == null ? null : toRow.apply(read(type, value));
   }
 
   /** Deserializes a key or value whose version prefix has already been read. */

@@ -16,10 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Runs a group's operations and writes their changes to the log, one write at a time. Owned by its
  * group.
  *
- * <p>A {@link GroupCoordinatorOperation} changes the group's {@link LogBackedGroupMetadataMap}s
- * immediately, so the next operation sees the changes. No response is sent until the changes are
- * committed. Operations that arrive during a write wait and share the next write, so writes grow
- * with load.
+ * <p>A {@link GroupCoordinatorOperation} changes the group's {@link GroupTable}s immediately, so
+ * the next operation sees the changes. No response is sent until the changes are committed.
+ * Operations that arrive during a write wait and share the next write, so writes grow with load.
  *
  * <p>If a write fails, its changes are undone in reverse order and its operations are rejected.
  * After a timeout, some of its records may still have reached the log, and the next coordinator
@@ -62,12 +61,6 @@ public final class GroupStateWriteQueue {
 
   private boolean writing;
   private @Nullable ErrorCode closeError;
-
-  /** The size of the group's {@link LogBackedGroupMetadataField}s. */
-  long fieldBytes;
-
-  /** The size of the entries of the group's other {@link LogBackedGroupMetadataMap}s. */
-  long rowBytes;
 
   /** Updates the target assignment if an update is due. */
   public interface AssignmentUpdater {
@@ -141,14 +134,6 @@ public final class GroupStateWriteQueue {
   /** Returns whether the queue is closed and rejects all operations. */
   public boolean isClosed() {
     return closeError != null;
-  }
-
-  public long fieldBytes() {
-    return fieldBytes;
-  }
-
-  public long rowBytes() {
-    return rowBytes;
   }
 
   /** Returns whether no write is in flight. */

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.group.common;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,13 +19,7 @@ public final class MemberTimeouts {
   /** The delay before retrying the removal of a member after the write failed. */
   private static final int RETRY_MS = 1000;
 
-  /** A member's current assignment. Implementations must compare by value in {@code equals}. */
-  public interface Assignment {
-    /** Returns whether the member has partitions or tasks that it has yet to revoke. */
-    boolean awaitsRevocation();
-  }
-
-  private final LogBackedGroupMetadataMap<String, ?> members;
+  private final GroupTable<?> members;
   private final GroupMemberDeadlines sessions = new GroupMemberDeadlines();
   private final GroupMemberDeadlines rebalances = new GroupMemberDeadlines();
 
@@ -39,7 +34,7 @@ public final class MemberTimeouts {
    *
    * @param members the group's members by member id
    */
-  public MemberTimeouts(LogBackedGroupMetadataMap<String, ?> members) {
+  public MemberTimeouts(GroupTable<?> members) {
     this.members = members;
   }
 
@@ -81,8 +76,11 @@ public final class MemberTimeouts {
    * @param before null if the member has just been loaded
    */
   public void onReconciled(
-      String memberId, @Nullable Assignment before, Assignment after, long deadlineMs) {
-    if (!after.awaitsRevocation()) {
+      String memberId,
+      @Nullable MemberAssignment<?> before,
+      MemberAssignment<?> after,
+      long deadlineMs) {
+    if (after.state() != MemberState.UNREVOKED) {
       cancelRebalanceTimeout(memberId);
     } else if (!after.equals(before)) {
       scheduleRebalanceTimeout(memberId, deadlineMs);
@@ -122,6 +120,16 @@ public final class MemberTimeouts {
     return !sessions.has(memberId) && members.get(memberId) != null;
   }
 
+  /** Removes the members that {@link #pollExpired} returned, once their operation has its turn. */
+  void removeExpired(List<String> memberIds, Consumer<String> removeMember) {
+    for (String memberId : memberIds) {
+      // Skip a member that renewed its session with a heartbeat while the operation was queued.
+      if (isExpired(memberId)) {
+        removeMember.accept(memberId);
+      }
+    }
+  }
+
   // ---- failed writes ----
 
   /**
@@ -129,7 +137,7 @@ public final class MemberTimeouts {
    * short session timeout, unless it has sent a heartbeat in the meantime. Otherwise a dead member
    * would stay in the group forever.
    */
-  public void scheduleRemovalRetry(String memberId, long nowMs) {
+  private void scheduleRemovalRetry(String memberId, long nowMs) {
     sessions.setIfAbsent(memberId, nowMs + RETRY_MS);
   }
 

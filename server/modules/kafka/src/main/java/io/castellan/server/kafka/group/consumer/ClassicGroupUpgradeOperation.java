@@ -7,6 +7,7 @@ import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -22,25 +23,13 @@ import org.jspecify.annotations.Nullable;
  * Upgrades a classic group to a consumer group online. Members keep their partitions, and the
  * generation becomes their member epoch.
  */
-final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
-  private final ConsumerGroupPersistentState tables;
-  private final int epoch;
-  private final Map<String, ConsumerGroupMember> members;
-  private final ClassicGroupPartitionOwners owners;
-  private final Consumer<CoordinatorResult> onFailure;
-
-  private ClassicGroupUpgradeOperation(
-      ConsumerGroupPersistentState tables,
-      int epoch,
-      Map<String, ConsumerGroupMember> members,
-      ClassicGroupPartitionOwners owners,
-      Consumer<CoordinatorResult> onFailure) {
-    this.tables = tables;
-    this.epoch = epoch;
-    this.members = members;
-    this.owners = owners;
-    this.onFailure = onFailure;
-  }
+record ClassicGroupUpgradeOperation(
+    ConsumerGroup group,
+    int epoch,
+    Map<String, ConsumerGroupMember> members,
+    ClassicGroupPartitionOwners owners,
+    Consumer<CoordinatorResult> onFailure)
+    implements GroupCoordinatorOperation {
 
   /**
    * Creates the operation that upgrades a classic group to a consumer group.
@@ -51,18 +40,16 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
    *     server-side one
    */
   static @Nullable ClassicGroupUpgradeOperation of(
-      PersistedClassicGroup group,
-      ConsumerGroupPersistentState tables,
-      ClusterImage image,
-      Consumer<CoordinatorResult> onFailure) {
+      PersistedClassicGroup classic, ConsumerGroup group, Consumer<CoordinatorResult> onFailure) {
+    ClusterImage image = group.image();
     Map<String, ConsumerGroupMember> members = new HashMap<>();
     ClassicGroupPartitionOwners owners = new ClassicGroupPartitionOwners();
-    String protocolName = group.protocolName();
+    String protocolName = classic.protocolName();
     if (protocolName != null) {
       // Copy the classic group's members into the consumer group only if the classic group has
       // selected a protocol. Without a protocol, no member has an assignment yet, and all members
       // must rejoin.
-      for (PersistedClassicGroup.StoredMember member : group.members()) {
+      for (PersistedClassicGroup.StoredMember member : classic.members()) {
         ConsumerProtocol.Subscription subscription =
             ConsumerProtocolSerde.subscription(member.subscription());
         ConsumerProtocol.Assignment assignment =
@@ -73,16 +60,16 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
         members.put(member.memberId(), metadata(member, protocolName, subscription));
         owners.add(
             member.memberId(),
-            group.generation(),
+            classic.generation(),
             ConsumerProtocolSerde.toTopicIdPartitions(assignment.assignedPartitions(), image));
         owners.add(
             member.memberId(),
-            Math.min(subscription.generationId(), group.generation() - 1),
+            Math.min(subscription.generationId(), classic.generation() - 1),
             ConsumerProtocolSerde.toTopicIdPartitions(subscription.ownedPartitions(), image));
       }
     }
     return new ClassicGroupUpgradeOperation(
-        tables, Math.max(group.generation(), 1), members, owners, onFailure);
+        group, Math.max(classic.generation(), 1), members, owners, onFailure);
   }
 
   private static boolean hasUserData(ConsumerProtocol.Assignment assignment) {
@@ -109,25 +96,18 @@ final class ClassicGroupUpgradeOperation implements GroupCoordinatorOperation {
 
   @Override
   public void apply(long nowMs) {
-    tables.epoch.put(new GroupEpoch(epoch, 0));
+    group.groupEpoch.put(new GroupEpoch(epoch, 0));
     Map<String, Set<TopicIdPartition>> owned = owners.byMember();
     members.forEach(
         (memberId, member) -> {
           Set<TopicIdPartition> assignment = owned.getOrDefault(memberId, Set.of());
-          Map<TopicIdPartition, Integer> assignmentEpochs = new HashMap<>();
-          assignment.forEach(partition -> assignmentEpochs.put(partition, epoch));
-          tables.members.put(memberId, member);
-          tables.targetAssignments.put(memberId, assignment);
-          tables.currentAssignments.put(
+          group.members.put(memberId, member);
+          group.targetAssignments.put(memberId, assignment);
+          group.currentAssignments.put(
               memberId,
-              new ConsumerMemberAssignment(
-                  epoch,
-                  epoch,
-                  ConsumerMemberReconciliationState.STABLE,
-                  assignmentEpochs,
-                  Map.of()));
+              MemberAssignment.stable(epoch, epoch, MemberAssignment.withEpoch(assignment, epoch)));
         });
-    tables.targetEpoch.put(new TargetAssignmentEpoch(epoch, nowMs));
+    group.targetEpoch.put(new TargetAssignmentEpoch(epoch, nowMs));
   }
 
   @Override

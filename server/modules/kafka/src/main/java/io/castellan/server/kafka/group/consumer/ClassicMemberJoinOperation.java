@@ -2,55 +2,34 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
-import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.List;
+import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Handles a JoinGroup request to a consumer group. The response does not wait for other members. It
  * makes the member a follower, which then gets its assignment with SyncGroup.
+ *
+ * @param memberId the member's id; newly generated if the request had none
  */
-final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
-  private final ConsumerGroup group;
-  private final ConsumerGroupPersistentState tables;
-  private final ClassicJoinGroupRequest request;
-
-  /** The member's id; newly generated if the request had none. */
-  private final String memberId;
-
-  private final ConsumerProtocol.Subscription subscription;
-  private final Consumer<ClassicJoinGroupResult> callback;
-  private ErrorCode rejection = ErrorCode.NONE;
-  private boolean subscriptionChanged;
-
-  ClassicMemberJoinOperation(
-      ConsumerGroup group,
-      ClassicJoinGroupRequest request,
-      String memberId,
-      ConsumerProtocol.Subscription subscription,
-      Consumer<ClassicJoinGroupResult> callback) {
-    this.group = group;
-    this.tables = group.tables;
-    this.request = request;
-    this.memberId = memberId;
-    this.subscription = subscription;
-    this.callback = callback;
-  }
+record ClassicMemberJoinOperation(
+    ConsumerGroup group,
+    ClassicJoinGroupRequest request,
+    String memberId,
+    ConsumerProtocol.Subscription subscription)
+    implements ModernGroup.Change<ClassicJoinGroupResult> {
 
   @Override
-  public void apply(long nowMs) {
+  public ModernGroup.Reply<ClassicJoinGroupResult> apply(long nowMs) throws GroupException {
     String instanceId = request.instanceId();
-    String currentMemberId = instanceId == null ? null : tables.index.staticMemberId(instanceId);
-    rejection = validate(currentMemberId);
-    if (rejection != ErrorCode.NONE) {
-      return;
-    }
-
+    String staticId = group.staticMemberId(instanceId);
+    validate(staticId);
     ConsumerGroupMember after =
         new ConsumerGroupMember(
             instanceId,
@@ -63,74 +42,46 @@ final class ClassicMemberJoinOperation implements GroupCoordinatorOperation {
             null,
             new ConsumerGroupMember.ClassicMetadata(
                 request.sessionTimeoutMs(), request.protocols()));
-    if (!group.admits(memberId, currentMemberId, after)) {
-      rejection = ErrorCode.GROUP_MAX_SIZE_REACHED;
-      return;
-    }
-    if (currentMemberId != null && !currentMemberId.equals(memberId)) {
-      group.replaceStaticMember(currentMemberId, memberId);
-    }
-    ConsumerGroupMember before = tables.members.get(memberId);
-    tables.members.put(memberId, after);
-    subscriptionChanged = !after.hasSameSubscription(before);
+    group.admit(memberId, staticId, after);
+    boolean subscriptionChanged = !after.hasSameSubscription(group.members.get(memberId));
+    group.members.put(memberId, after);
     if (subscriptionChanged) {
       group.targetAssigner.onChange();
     }
+    return () -> reconcile(subscriptionChanged, nowMs);
   }
 
-  private ErrorCode validate(@Nullable String currentMemberId) {
-    if (!group.validator.acceptsClassicMembers()
-        || !group.classicMembers.supportsProtocols(request)) {
-      return ErrorCode.INCONSISTENT_GROUP_PROTOCOL;
+  private void validate(@Nullable String staticId) throws GroupException {
+    ConsumerGroupBrokerConfig options = group.context.options();
+    // With migration disabled, the protocols cannot be mixed, as in Apache Kafka 4.4.
+    boolean acceptsClassic =
+        options.migration() != ConsumerGroupBrokerConfig.MigrationPolicy.DISABLED
+            || group.isEmpty();
+    if (!acceptsClassic || !group.classicMembers().supportsProtocols(request)) {
+      throw new GroupException(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
-    if (currentMemberId != null
-        && !request.memberId().isEmpty()
-        && !currentMemberId.equals(memberId)) {
-      return ErrorCode.FENCED_INSTANCE_ID;
+    if (staticId != null && !request.memberId().isEmpty() && !staticId.equals(memberId)) {
+      throw new GroupException(ErrorCode.FENCED_INSTANCE_ID);
     }
-    boolean isNew = currentMemberId == null && tables.members.get(memberId) == null;
-    return isNew && group.validator.validateGroupSize() != null
-        ? ErrorCode.GROUP_MAX_SIZE_REACHED
-        : ErrorCode.NONE;
+    if (staticId == null && !group.hasMember(memberId)) {
+      group.checkSize(options.maxMembers());
+    }
   }
 
-  @Override
-  public void respond(long nowMs, CoordinatorResult responses) {
-    ConsumerGroupMember member = tables.members.get(memberId);
-    if (rejection != ErrorCode.NONE || member == null) {
-      responses.respond(
-          callback,
-          ClassicJoinGroupResult.forError(
-              rejection == ErrorCode.NONE ? ErrorCode.UNKNOWN_MEMBER_ID : rejection,
-              request.memberId()));
-      return;
+  private ClassicJoinGroupResult reconcile(boolean subscriptionChanged, long nowMs)
+      throws GroupException {
+    ConsumerGroupMember member = group.members.get(memberId);
+    if (member == null) {
+      throw GroupException.unknownMember(memberId);
     }
-    ConsumerMemberAssignment after =
-        group.reconcile(
-            memberId,
-            member,
-            ConsumerProtocolSerde.toTopicIdPartitions(
-                subscription.ownedPartitions(), group.image()),
-            subscriptionChanged);
+    Set<TopicIdPartition> owned =
+        ConsumerProtocolSerde.toTopicIdPartitions(subscription.ownedPartitions(), group.image());
+    int epoch = group.reconcile(memberId, member, owned, subscriptionChanged).epoch();
     group.timeouts.renewSession(memberId, nowMs + request.sessionTimeoutMs());
     // The member must send its SyncGroup within the rebalance timeout.
     group.timeouts.scheduleRebalanceTimeout(memberId, nowMs + request.rebalanceTimeoutMs());
-    responses.respond(
-        callback,
-        new ClassicJoinGroupResult(
-            ErrorCode.NONE,
-            after.epoch(),
-            group.protocolType(),
-            request.protocols().get(0).name(),
-            "",
-            memberId,
-            false,
-            List.of()));
-  }
-
-  @Override
-  public void reject(ErrorCode error, CoordinatorResult out) {
-    group.onRollback();
-    out.respond(callback, ClassicJoinGroupResult.forError(error, request.memberId()));
+    String protocolName = request.protocols().get(0).name();
+    return new ClassicJoinGroupResult(
+        ErrorCode.NONE, epoch, group.protocolType(), protocolName, "", memberId, false, List.of());
   }
 }

@@ -8,6 +8,10 @@ import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.MemberAssignment;
+import io.castellan.server.kafka.group.common.MemberState;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -23,11 +27,9 @@ public final class ClassicToConsumerProtocolAdapter {
   private static final int MAX_METADATA_BYTES = 512 * 1024;
 
   private final ConsumerGroup group;
-  private final ConsumerGroupPersistentState tables;
 
   ClassicToConsumerProtocolAdapter(ConsumerGroup group) {
     this.group = group;
-    this.tables = group.tables;
   }
 
   /**
@@ -68,7 +70,8 @@ public final class ClassicToConsumerProtocolAdapter {
           callback, ClassicJoinGroupResult.forError(ErrorCode.MEMBER_ID_REQUIRED, memberId));
     } else {
       group.submit(
-          new ClassicMemberJoinOperation(group, request, memberId, subscription, callback),
+          new ClassicMemberJoinOperation(group, request, memberId, subscription),
+error -> ClassicJoinGroupResult.forError(error.code(), request.memberId()), callback,
           nowMs,
           out);
     }
@@ -76,11 +79,11 @@ public final class ClassicToConsumerProtocolAdapter {
 
   /** Returns whether the request has a protocol that all other classic members support. */
   boolean supportsProtocols(ClassicJoinGroupRequest request) {
-    ConsumerGroupMember.ClassicMetadata existing = classicMetadata(request.memberId());
+    ConsumerGroupMember.ClassicMetadata existing = group.classicMetadata(request.memberId());
     Set<String> existingProtocols = existing == null ? Set.of() : existing.protocolNames();
-    int otherMemberCount = tables.index.classicCount() - (existing == null ? 0 : 1);
+    int otherMemberCount = group.index.classicCount() - (existing == null ? 0 : 1);
     for (JoinGroupProtocol protocol : request.protocols()) {
-      int supporterCount = tables.index.classicProtocolCount(protocol.name());
+      int supporterCount = group.index.classicProtocolCount(protocol.name());
       if (supporterCount - (existingProtocols.contains(protocol.name()) ? 1 : 0)
           == otherMemberCount) {
         return true;
@@ -96,7 +99,7 @@ public final class ClassicToConsumerProtocolAdapter {
   public ClassicSyncGroupResult sync(ClassicSyncGroupRequest request, long nowMs) {
     ErrorCode validationError =
         validateMember(request.memberId(), request.instanceId(), request.generation());
-    ConsumerGroupMember.ClassicMetadata classic = classicMetadata(request.memberId());
+    ConsumerGroupMember.ClassicMetadata classic = group.classicMetadata(request.memberId());
     if (validationError != ErrorCode.NONE || classic == null) {
       return ClassicSyncGroupResult.forError(validationError);
     }
@@ -104,9 +107,9 @@ public final class ClassicToConsumerProtocolAdapter {
     if (!request.matchesProtocol(group.protocolType(), protocol.name())) {
       return ClassicSyncGroupResult.forError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
-    ConsumerMemberAssignment current = tables.current(request.memberId());
+    MemberAssignment<TopicIdPartition> current = group.current(request.memberId());
     if (isBehind(current)
-        && current.state() != ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS) {
+        && current.state() != MemberState.UNREVOKED) {
       scheduleJoinTimeout(request.memberId(), nowMs);
       return ClassicSyncGroupResult.forError(ErrorCode.REBALANCE_IN_PROGRESS);
     }
@@ -127,15 +130,15 @@ public final class ClassicToConsumerProtocolAdapter {
   public ErrorCode heartbeat(
       String memberId, @Nullable String instanceId, int generation, long nowMs) {
     ErrorCode validationError = validateMember(memberId, instanceId, generation);
-    ConsumerGroupMember.ClassicMetadata classic = classicMetadata(memberId);
+    ConsumerGroupMember.ClassicMetadata classic = group.classicMetadata(memberId);
     if (validationError != ErrorCode.NONE || classic == null) {
       return validationError;
     }
     group.timeouts.renewSession(memberId, nowMs + classic.sessionTimeoutMs());
-    ConsumerMemberAssignment current = tables.current(memberId);
+    MemberAssignment<TopicIdPartition> current = group.current(memberId);
     if (isBehind(current)
-        || current.state() == ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS
-        || (current.state() == ConsumerMemberReconciliationState.UNRELEASED_PARTITIONS
+        || current.state() == MemberState.UNREVOKED
+        || (current.state() == MemberState.UNRELEASED
             && hasReleasedTargetPartitions(memberId, current))) {
       scheduleJoinTimeout(memberId, nowMs);
       return ErrorCode.REBALANCE_IN_PROGRESS;
@@ -143,24 +146,31 @@ public final class ClassicToConsumerProtocolAdapter {
     return ErrorCode.NONE;
   }
 
-  /** Handles one member of a LeaveGroup request. */
+  /** Handles one member of a LeaveGroup request. An admin may name it by its instance id alone. */
   public void leave(
       String memberId,
       @Nullable String instanceId,
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorResult out) {
-    group.submit(
-        new ClassicMemberLeaveOperation(group, memberId, instanceId, callback), nowMs, out);
+    ModernGroup.Change<ErrorCode> removal =
+        laterMs -> {
+          String staticId = group.staticMemberId(instanceId);
+          String leaving = memberId.isEmpty() && staticId != null ? staticId : memberId;
+          group.validateIdentity(leaving, instanceId);
+          group.removeMember(leaving, laterMs);
+          return () -> ErrorCode.NONE;
+        };
+    group.submit(removal, GroupException::code, callback, nowMs, out);
   }
 
-  private boolean isBehind(ConsumerMemberAssignment current) {
-    return current.epoch() < tables.targetEpoch.get().epoch();
+private boolean isBehind(MemberAssignment<TopicIdPartition> current) {
+    return current.epoch() < group.assignmentEpoch();
   }
 
-  private boolean hasReleasedTargetPartitions(String memberId, ConsumerMemberAssignment current) {
-    for (TopicIdPartition partition : tables.target(memberId)) {
-      if (!current.assigned().containsKey(partition) && tables.index.isFree(partition, memberId)) {
+  private boolean hasReleasedTargetPartitions(String memberId, MemberAssignment<TopicIdPartition> current) {
+    for (TopicIdPartition partition : group.target(memberId)) {
+      if (!current.assigned().containsKey(partition) && group.index.isFree(partition, memberId)) {
         return true;
       }
     }
@@ -168,31 +178,23 @@ public final class ClassicToConsumerProtocolAdapter {
   }
 
   private void scheduleJoinTimeout(String memberId, long nowMs) {
-    ConsumerGroupMember member = tables.members.get(memberId);
+    ConsumerGroupMember member = group.members.get(memberId);
     if (member != null) {
       group.timeouts.scheduleRebalanceTimeoutIfAbsent(
           memberId, nowMs + member.rebalanceTimeoutMs());
     }
   }
 
-  private ConsumerGroupMember.@Nullable ClassicMetadata classicMetadata(String memberId) {
-    ConsumerGroupMember member = tables.members.get(memberId);
-    return member == null ? null : member.classic();
-  }
-
   private ErrorCode validateMember(String memberId, @Nullable String instanceId, int generation) {
-    String currentMemberId =
-        instanceId == null ? memberId : tables.index.staticMemberId(instanceId);
-    if (currentMemberId == null) {
+    try {
+      group.validateIdentity(memberId, instanceId);
+    } catch (GroupException e) {
+      return e.code();
+    }
+if (group.classicMetadata(memberId) == null) {
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
-    if (!currentMemberId.equals(memberId)) {
-      return ErrorCode.FENCED_INSTANCE_ID;
-    }
-    if (classicMetadata(memberId) == null) {
-      return ErrorCode.UNKNOWN_MEMBER_ID;
-    }
-    return generation == tables.current(memberId).epoch()
+    return generation == group.current(memberId).epoch()
         ? ErrorCode.NONE
         : ErrorCode.ILLEGAL_GENERATION;
   }

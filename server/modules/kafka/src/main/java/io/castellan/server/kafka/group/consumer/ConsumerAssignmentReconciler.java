@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.group.consumer;
 
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.HashMap;
 import java.util.Map;
@@ -29,27 +30,27 @@ record ConsumerAssignmentReconciler(
     Predicate<TopicIdPartition> isFree) {
 
   /**
-   * Returns the member's next assignment, or the same instance if nothing changes.
+   * Returns the member's next assignment.
    *
    * @param subscriptionChanged whether the member has just changed its subscription
    */
-  ConsumerMemberAssignment reconcile(
-      ConsumerMemberAssignment current, boolean subscriptionChanged) {
+  MemberAssignment<TopicIdPartition> reconcile(
+      MemberAssignment<TopicIdPartition> current, boolean subscriptionChanged) {
     return switch (current.state()) {
       case STABLE ->
           current.epoch() == targetEpoch && !subscriptionChanged
               ? current
               : computeNextAssignment(current, current.epoch());
-      case UNREVOKED_PARTITIONS ->
-          ownsAny(current.pendingRevocation().keySet())
+      case UNREVOKED ->
+          owned == null || MemberAssignment.ownsAny(owned, current.pendingRevocation())
               ? current
               : computeNextAssignment(current, Math.min(current.epoch() + 1, targetEpoch));
-      case UNRELEASED_PARTITIONS, UNKNOWN -> computeNextAssignment(current, current.epoch());
+      case UNRELEASED, UNKNOWN -> computeNextAssignment(current, current.epoch());
     };
   }
 
-  private ConsumerMemberAssignment computeNextAssignment(
-      ConsumerMemberAssignment current, int epochWhileRevoking) {
+  private MemberAssignment<TopicIdPartition> computeNextAssignment(
+      MemberAssignment<TopicIdPartition> current, int epochWhileRevoking) {
     Set<TopicIdPartition> target = targetSupplier.get();
     Map<TopicIdPartition, Integer> assigned = new HashMap<>();
     Map<TopicIdPartition, Integer> toRevoke = new HashMap<>();
@@ -58,13 +59,8 @@ record ConsumerAssignmentReconciler(
         .forEach(
             (partition, assignmentEpoch) ->
                 (target.contains(partition) ? assigned : toRevoke).put(partition, assignmentEpoch));
-    if (!toRevoke.isEmpty() && ownsAny(toRevoke.keySet())) {
-      return transition(
-          current,
-          epochWhileRevoking,
-          ConsumerMemberReconciliationState.UNREVOKED_PARTITIONS,
-          assigned,
-          toRevoke);
+    if (MemberAssignment.ownsAny(owned, toRevoke)) {
+      return current.revoking(epochWhileRevoking, assigned, toRevoke);
     }
     boolean complete = true;
     for (TopicIdPartition partition : target) {
@@ -76,48 +72,6 @@ record ConsumerAssignmentReconciler(
         }
       }
     }
-    return transition(
-        current,
-        targetEpoch,
-        complete
-            ? ConsumerMemberReconciliationState.STABLE
-            : ConsumerMemberReconciliationState.UNRELEASED_PARTITIONS,
-        assigned,
-        Map.of());
-  }
-
-  private static ConsumerMemberAssignment transition(
-      ConsumerMemberAssignment current,
-      int epoch,
-      ConsumerMemberReconciliationState state,
-      Map<TopicIdPartition, Integer> assigned,
-      Map<TopicIdPartition, Integer> revoking) {
-    boolean unchanged =
-        epoch == current.epoch()
-            && state == current.state()
-            && assigned.equals(current.assigned())
-            && revoking.equals(current.pendingRevocation());
-    // If the member epoch does not change, keep the stored previous epoch. The member may have lost
-    // several responses and may still send that older epoch.
-    int previous = epoch == current.epoch() ? current.previousEpoch() : current.epoch();
-    return unchanged
-        ? current
-        : new ConsumerMemberAssignment(epoch, previous, state, assigned, revoking);
-  }
-
-  /**
-   * Returns whether the member may still own any of the partitions; true if the heartbeat omitted
-   * its owned partitions.
-   */
-  private boolean ownsAny(Set<TopicIdPartition> partitions) {
-    if (owned == null) {
-      return true;
-    }
-    for (TopicIdPartition partition : partitions) {
-      if (owned.contains(partition)) {
-        return true;
-      }
-    }
-    return false;
+    return current.advancing(targetEpoch, assigned, !complete);
   }
 }

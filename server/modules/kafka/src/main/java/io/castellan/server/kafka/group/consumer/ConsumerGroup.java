@@ -1,104 +1,78 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.group.common.GroupDescription;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.GroupField;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.MemberExpiryOperation;
+import io.castellan.server.kafka.group.common.GroupTable;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
-import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.group.common.OffsetEpochValidator;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
-import io.castellan.server.kafka.metadata.ClusterImage;
-import io.netty.buffer.ByteBuf;
+import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A consumer group (KIP-848). Owned by its shard's lane.
- *
- * <p>Invariants: a partition has at most one owner; no response exposes state that is not committed
- * to the log; member epoch &lt;= assignment epoch &lt;= group epoch.
- */
-public final class ConsumerGroup implements ModernGroup {
-  /** The heap that a group without state holds, with its entry in the shard. */
+/** A consumer group (KIP-848). A partition has at most one owner. Owned by its shard's lane. */
+public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicIdPartition> {
+  private static final int FIRST_EPOCH = 1;
   private static final int EMPTY_BYTES = 2600;
+  private static final Schema<ConsumerGroupMember, TopicIdPartition> SCHEMA =
+      new Schema<>(
+          GroupKind.CONSUMER, FIRST_EPOCH, EMPTY_BYTES,
+          ConsumerGroupRecords.MEMBER, ConsumerGroupRecords.TARGET_EPOCH, ConsumerGroupRecords.TARGET, ConsumerGroupRecords.CURRENT);
 
-  final ConsumerGroupPersistentState tables;
-  final ConsumerGroupMemberValidator validator;
-  final ConsumerTargetAssignmentUpdater targetAssigner;
-  final RegexSubscriptionRefresher regexes;
-  final MemberTimeouts timeouts;
-  final ShardHandle shardHandle;
+  final GroupField<GroupEpoch> groupEpoch = field(ConsumerGroupRecords.EPOCH, new GroupEpoch(FIRST_EPOCH, 0));
 
-  final ClassicToConsumerProtocolAdapter classicMembers;
+  /** Whether the log has a partition metadata record written by a broker before 4.1. */
+  final GroupField<Boolean> legacyPartitionMetadata = field(ConsumerGroupRecords.LEGACY_PARTITION_METADATA, false);
 
-  private final String id;
-  private final ConsumerGroupConfigAndServices context;
-  private final GroupStateWriteQueue writeQueue;
-  private final GroupProtocolMigration migration;
-  private final ConsumerOffsetEpochValidator offsetValidator;
+  final GroupTable<ResolvedRegularExpression> resolvedRegexes = new GroupTable<>(id(), writeQueue, ConsumerGroupRecords.REGEX);
+
+  final ConsumerGroupConfigAndServices context;
+  final ConsumerGroupMemberIndex index = new ConsumerGroupMemberIndex();
+  final ConsumerTargetAssignmentUpdater targetAssigner = new ConsumerTargetAssignmentUpdater(this);
+  final RegexSubscriptionRefresher regexes = new RegexSubscriptionRefresher(this);
+
+  private final ClassicToConsumerProtocolAdapter classicMembers = new ClassicToConsumerProtocolAdapter(this);
+  private final GroupProtocolMigration migration = new GroupProtocolMigration(this);
+  private final List<GroupTable<?>> tables =
+      List.of(currentAssignments, targetAssignments, members, resolvedRegexes, targetEpoch, legacyPartitionMetadata, groupEpoch);
 
   /** Creates an empty group. */
   public ConsumerGroup(String id, ConsumerGroupConfigAndServices context, ShardHandle shardHandle) {
-    this.id = id;
+    super(id, SCHEMA, context.cluster(), shardHandle);
     this.context = context;
-    this.shardHandle = shardHandle;
-    this.writeQueue =
-        new GroupStateWriteQueue(
-            this::updateTargetAssignment,
-            (nowMs, out) -> {
-              onWritten(nowMs, out);
-              shardHandle.rescheduleTimer();
-            });
-    this.tables = new ConsumerGroupPersistentState(id, writeQueue);
-    this.validator = new ConsumerGroupMemberValidator(tables, context.options());
-    this.targetAssigner = new ConsumerTargetAssignmentUpdater(id, tables, context, shardHandle);
-    this.regexes = new RegexSubscriptionRefresher(id, tables, targetAssigner, context, shardHandle);
-    this.timeouts = new MemberTimeouts(tables.members);
-    this.classicMembers = new ClassicToConsumerProtocolAdapter(this);
-    this.migration = new GroupProtocolMigration(this, context, writeQueue, shardHandle);
-    this.offsetValidator = new ConsumerOffsetEpochValidator(tables, context.cluster());
-  }
-
-  private void onWritten(long nowMs, CoordinatorResult out) {
-    timeouts.onWritten(nowMs);
-    if (writeQueue.isIdle()) {
-      migration.maybeDowngrade(out);
-    }
-  }
-
-  private void updateTargetAssignment(long nowMs) {
-    regexes.removeUnused();
-    targetAssigner.update(nowMs);
   }
 
   /** Handles a ConsumerGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
-      ConsumerHeartbeatRequest request,
-      Consumer<ConsumerHeartbeatResult> callback,
-      long nowMs,
-      CoordinatorResult out) {
-    if (request.epoch() < 0) {
-      writeQueue.submit(new ConsumerGroupLeaveOperation(this, request, callback), nowMs, out);
-      return;
-    }
-    if (tables.members.get(request.memberId()) != null) {
+      ConsumerHeartbeatRequest request, Consumer<HeartbeatResult> callback, long nowMs, CoordinatorResult out) {
+    if (request.epoch() >= 0) {
       // Renew the session now, so that a slow log write cannot expire the member.
-      timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
+      renewSession(request.memberId(), nowMs);
     }
-    writeQueue.submit(new ConsumerHeartbeatOperation(this, request, callback), nowMs, out);
+    submit(new ConsumerHeartbeatOperation(this, request), HeartbeatResult::forError, callback, nowMs, out);
   }
 
-  /** Applies the result of {@link TopicRegexResolver#resolve}. */
+/** Applies the result of {@link TopicRegexResolver#resolve}. */
   public void onRegexesResolved(
       Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorResult out) {
     writeQueue.submit(regexes.resultOperation(topicsByRegex), nowMs, out);
@@ -110,7 +84,7 @@ public final class ConsumerGroup implements ModernGroup {
    * @param onError called instead if the coordinator cannot describe the group
    */
   public void describe(
-      Consumer<DescribedConsumerGroup> callback,
+      Consumer<GroupDescription<ConsumerGroupMember, TopicIdPartition>> callback,
       Consumer<ErrorCode> onError,
       long nowMs,
       CoordinatorResult out) {
@@ -118,13 +92,7 @@ public final class ConsumerGroup implements ModernGroup {
         new GroupCoordinatorOperation() {
           @Override
           public void respond(long laterMs, CoordinatorResult responses) {
-            String assignor = tables.index.preferredAssignor();
-            responses.respond(
-                callback,
-                DescribedConsumerGroup.of(
-                    tables,
-                    stateAsString(),
-                    assignor == null ? context.options().assignors().get(0).name() : assignor));
+            responses.respond(callback, describe());
           }
 
           @Override
@@ -141,184 +109,142 @@ public final class ConsumerGroup implements ModernGroup {
     return classicMembers;
   }
 
-  // ---- methods that the group's heartbeat, join and leave operations call ----
+  // ---- members of both protocols ----
 
-  void submit(GroupCoordinatorOperation operation, long nowMs, CoordinatorResult out) {
-    writeQueue.submit(operation, nowMs, out);
-  }
-
-  ClusterImage image() {
-    return context.cluster().get();
+  /** Checks that a request comes from a member, and for a static member from its latest id. */
+  void validateIdentity(String memberId, @Nullable String instanceId) throws GroupException {
+    String currentId = instanceId == null ? memberId : staticMemberId(instanceId);
+    if (currentId == null || !hasMember(currentId)) {
+      throw GroupException.unknownMember(memberId);
+    }
+    if (!currentId.equals(memberId)) {
+      throw new GroupException(
+          ErrorCode.FENCED_INSTANCE_ID,
+          String.format("Static member %s with instance id %s was fenced by another member.", memberId, instanceId));
+    }
   }
 
   /**
-   * Returns whether there is room to store a member's metadata.
+   * Makes room for a member's metadata. A static member that has a new id first gets its old
+   * metadata and assignment under that id.
    *
-   * @param staticMemberId the current id of the member with the same instance id, or null
+   * @param staticId the current id of the member with the same instance id, or null
    */
-  boolean admits(String memberId, @Nullable String staticMemberId, ConsumerGroupMember member) {
-    long growth =
-        tables.members.growth(staticMemberId == null ? memberId : staticMemberId, memberId, member);
-    return growth == 0 || shardHandle.admitsMembers(growth);
-  }
-
-  /** Moves a static member's metadata and assignment to its new member id. */
-  void replaceStaticMember(String oldMemberId, String memberId) {
-    ConsumerGroupMember metadata = tables.members.get(oldMemberId);
-    if (metadata != null) {
-      ConsumerMemberAssignment current = tables.current(oldMemberId);
-      Set<TopicIdPartition> target = tables.target(oldMemberId);
-      timeouts.cancelAll(oldMemberId);
-      tables.removeMember(oldMemberId);
-      tables.members.put(memberId, metadata);
-      tables.targetAssignments.put(memberId, target);
-      tables.currentAssignments.put(memberId, current.withEpoch(0));
+  void admit(String memberId, @Nullable String staticId, ConsumerGroupMember member) throws GroupException {
+    String oldId = staticId == null ? memberId : staticId;
+    checkRoom(members.growth(oldId, memberId, member));
+    ConsumerGroupMember metadata = members.get(oldId);
+    if (metadata != null && !oldId.equals(memberId)) {
+      MemberAssignment<TopicIdPartition> current = current(oldId);
+      Set<TopicIdPartition> target = target(oldId);
+      forgetMember(oldId);
+      members.put(memberId, metadata);
+      targetAssignments.put(memberId, target);
+      currentAssignments.put(memberId, MemberAssignment.stable(0, 0, current.assigned()));
     }
   }
 
   /** Advances a member by one reconciliation step and returns its new assignment. */
-  ConsumerMemberAssignment reconcile(
-      String memberId,
-      ConsumerGroupMember member,
-      @Nullable Set<TopicIdPartition> owned,
-      boolean subscriptionChanged) {
+  MemberAssignment<TopicIdPartition> reconcile(
+      String memberId, ConsumerGroupMember member, @Nullable Set<TopicIdPartition> owned, boolean subscriptionChanged) {
     ConsumerAssignmentReconciler reconciler =
         new ConsumerAssignmentReconciler(
-            tables.targetEpoch.get().epoch(),
+            assignmentEpoch(),
             () -> targetAssigner.targetOf(memberId, member),
             owned,
-            partition -> tables.index.isFree(partition, memberId));
-    ConsumerMemberAssignment after =
-        reconciler.reconcile(tables.current(memberId), subscriptionChanged);
-    tables.currentAssignments.put(memberId, after);
+            partition -> index.isFree(partition, memberId));
+    MemberAssignment<TopicIdPartition> after = reconciler.reconcile(current(memberId), subscriptionChanged);
+    currentAssignments.put(memberId, after);
     return after;
   }
 
-  void removeMember(String memberId) {
-    timeouts.cancelAll(memberId);
-    tables.removeMember(memberId);
-    targetAssigner.onChange();
-  }
-
-  /**
-   * Notifies the target assignment updater and the member timeouts that a failed log write was
-   * rolled back. Called once per operation in that write.
-   */
-  void onRollback() {
-    targetAssigner.onRollback();
-    timeouts.onRollback();
+  ConsumerGroupMember.@Nullable ClassicMetadata classicMetadata(@Nullable String memberId) {
+    ConsumerGroupMember member = memberId == null ? null : members.get(memberId);
+    return member == null ? null : member.classic();
   }
 
   MemberHeartbeatConfig heartbeatConfig() {
-    return context.heartbeatConfigs().of(id);
+    return context.heartbeatConfigs().of(id());
   }
 
   /**
-   * Returns whether the log matches the in-memory state; see {@link
-   * GroupStateWriteQueue#isConsistentWithLog}.
+   * Returns the log records for the group's whole state. The legacy partition metadata record,
+   * which only brokers before 4.1 write, is left out.
    */
-  boolean isConsistentWithLog() {
-    return writeQueue.isConsistentWithLog();
+  List<CoordinatorRecord> records() {
+    return Stream.of(groupEpoch, members, resolvedRegexes, targetAssignments, targetEpoch, currentAssignments)
+        .flatMap(table -> table.records().stream())
+        .toList();
   }
 
-  // ---- Group interface ----
+  // ---- ModernGroup ----
 
   @Override
-  public long heapBytes() {
-    return EMPTY_BYTES + writeQueue.fieldBytes();
-  }
-
-  @Override
-  public long memberBytes() {
-    return writeQueue.rowBytes();
+  public int epoch() {
+    return groupEpoch.get().epoch();
   }
 
   @Override
-  public String id() {
-    return id;
+  protected List<GroupTable<?>> tables() {
+    return tables;
   }
 
   @Override
-  public GroupKind kind() {
-    return GroupKind.CONSUMER;
+  protected void updateTargetAssignment(long nowMs) {
+    regexes.removeUnused();
+    targetAssigner.update(nowMs);
   }
 
   @Override
-  public String protocolType() {
-    return "consumer";
+  protected String assignorName() {
+    return Objects.requireNonNullElse(index.preferredAssignor(), context.options().assignors().get(0).name());
   }
 
   @Override
-  public String stateAsString() {
-    if (tables.members.isEmpty()) {
-      return "Empty";
-    }
-    if (targetAssigner.isStale()) {
-      return "Assigning";
-    }
-    int epoch = tables.targetEpoch.get().epoch();
-    for (String memberId : tables.members.rows().keySet()) {
-      ConsumerMemberAssignment current = tables.current(memberId);
-      if (current.state() != ConsumerMemberReconciliationState.STABLE || current.epoch() != epoch) {
-        return "Reconciling";
-      }
-    }
-    return "Stable";
+  protected int sessionTimeoutMs(ConsumerGroupMember member) {
+    ConsumerGroupMember.ClassicMetadata classic = member.classic();
+    return classic == null ? heartbeatConfig().sessionTimeoutMs() : classic.sessionTimeoutMs();
   }
 
   @Override
-  public boolean isEmpty() {
-    return tables.members.isEmpty();
+  protected int rebalanceTimeoutMs(ConsumerGroupMember member) {
+    return member.rebalanceTimeoutMs();
   }
 
   @Override
-  public boolean hasPendingMembers() {
-    return !writeQueue.isIdle();
+  protected @Nullable String instanceId(ConsumerGroupMember member) {
+    return member.instanceId();
   }
 
   @Override
-  public Set<String> subscribedTopics() {
-    return tables.subscribedTopics();
-  }
-
-  /**
-   * Returns the rule for when the retention period of committed offsets starts. For an empty group,
-   * it starts when the last member left, as in a classic group.
-   *
-   * <p>This differs from Apache Kafka, which counts from the commit time and so expires old offsets
-   * as soon as all consumers stop.
-   */
-  @Override
-  public OffsetRetention retention() {
-    if (isEmpty()) {
-      long emptySinceMs = tables.targetEpoch.get().timeMs();
-      return (topic, commitTimeMs) -> Math.max(emptySinceMs, commitTimeMs);
-    }
-    Set<String> inUse = tables.subscribedTopics();
-    return (topic, commitTimeMs) -> inUse.contains(topic) ? -1 : commitTimeMs;
+  protected void onMemberRemoved(String memberId, long nowMs) {
+    targetAssigner.onChange();
   }
 
   @Override
-  public OffsetCommitPartitionValidator validateOffsetCommit(
-      OffsetCommitterIdentity committer, long nowMs) {
-    return offsetValidator.validateOffsetCommit(committer);
+  protected void onRollback() {
+    targetAssigner.onRollback();
   }
 
   @Override
-  public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
-    return offsetValidator.validateOffsetFetch(memberId, memberEpoch);
-  }
-
-  // ---- persistence ----
-
-  @Override
-  public void load(short keyVersion, String name, @Nullable ByteBuf value) {
-    tables.load(keyVersion, name, value);
+  protected void onIdle(long nowMs, CoordinatorResult out) {
+    migration.maybeDowngrade(out);
   }
 
   @Override
-  public void replace(List<CoordinatorRecord> tombstones) {
-    writeQueue.prependToNextWrite(tombstones);
+  protected void onMemberChanged(
+      String memberId, @Nullable ConsumerGroupMember before, @Nullable ConsumerGroupMember after) {
+    super.onMemberChanged(memberId, before, after);
+    index.updateCounts(before, -1);
+    index.updateCounts(after, 1);
+  }
+
+  @Override
+  protected void onAssignmentChanged(
+      String memberId,
+      @Nullable MemberAssignment<TopicIdPartition> before,
+      @Nullable MemberAssignment<TopicIdPartition> after) {
+    index.onAssignmentChanged(memberId, before, after);
   }
 
   @Override
@@ -326,46 +252,36 @@ public final class ConsumerGroup implements ModernGroup {
     return migration.upgradeFrom(previous, nowMs, out);
   }
 
+  /** Returns the names of all topics subscribed to by name or by resolved regular expression. */
   @Override
-  public boolean hasRecords() {
-    return !tables.isEmpty();
+  public Set<String> subscribedTopics() {
+    Set<String> topics = new TreeSet<>(index.topics());
+    for (String regex : index.regexes()) {
+      ResolvedRegularExpression resolved = resolvedRegexes.get(regex);
+      if (resolved != null) {
+        topics.addAll(resolved.topics());
+      }
+    }
+    return topics;
   }
 
   @Override
-  public void onLoaded(long nowMs, CoordinatorResult out) {
-    startSessions(nowMs);
+  public OffsetCommitPartitionValidator validateOffsetCommit(OffsetCommitterIdentity committer, long nowMs) {
+    boolean classic = classicMetadata(committer.memberId()) != null;
+    return OffsetEpochValidator.validateCommit(this, committer, classic, this::withTopicId);
   }
 
-  /**
-   * Starts a full session timeout for every member, and the rebalance timeout for members with
-   * unrevoked partitions.
-   */
-  void startSessions(long nowMs) {
-    tables
-        .members
-        .rows()
-        .forEach(
-            (memberId, member) -> {
-              ConsumerGroupMember.ClassicMetadata classic = member.classic();
-              timeouts.renewSession(
-                  memberId,
-                  nowMs
-                      + (classic == null
-                          ? heartbeatConfig().sessionTimeoutMs()
-                          : classic.sessionTimeoutMs()));
-              timeouts.onReconciled(
-                  memberId, null, tables.current(memberId), nowMs + member.rebalanceTimeoutMs());
-            });
+  private List<TopicIdPartition> withTopicId(TopicPartition partition) {
+    TopicImage topic = image().topic(partition.topic());
+    return topic == null ? List.of() : List.of(new TopicIdPartition(topic.id(), partition.partition()));
   }
 
   @Override
-  public List<CoordinatorRecord> tombstones() {
-    return writeQueue.tombstones(tables.tombstones());
+  public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
+    return OffsetEpochValidator.validateFetch(this, memberId, memberEpoch, classicMetadata(memberId) != null);
   }
 
-  // ---- timers ----
-
-  @Override
+@Override
   public long wakeAtMs() {
     // While a log write is in flight, do not set the timer for the next target assignment
     // computation. The timer is set again when the write completes.
@@ -380,16 +296,7 @@ public final class ConsumerGroup implements ModernGroup {
     // in the group, it then gets a full rebalance timeout again.
     expired.forEach(timeouts::cancelRebalanceTimeout);
     if (!expired.isEmpty() || targetAssigner.wakeAtMs() <= nowMs) {
-      writeQueue.submit(
-          new MemberExpiryOperation(
-              timeouts, expired, (memberId, removedMs) -> removeMember(memberId), this::onRollback),
-          nowMs,
-          out);
+      expire(expired, nowMs, out);
     }
-  }
-
-  @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
-    writeQueue.close(error, out);
   }
 }

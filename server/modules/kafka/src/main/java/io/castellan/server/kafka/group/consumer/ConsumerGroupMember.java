@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param assignor the preferred server-side assignor, or null
  * @param classic null for a member that uses the consumer protocol
  */
-record ConsumerGroupMember(
+public record ConsumerGroupMember(
     @Nullable String instanceId,
     @Nullable String rack,
     String clientId,
@@ -35,7 +35,7 @@ record ConsumerGroupMember(
    *
    * @param protocols the supported protocols, in order of preference
    */
-  record ClassicMetadata(int sessionTimeoutMs, List<JoinGroupProtocol> protocols) {
+  public record ClassicMetadata(int sessionTimeoutMs, List<JoinGroupProtocol> protocols) {
     Set<String> protocolNames() {
       return protocols.stream().map(JoinGroupProtocol::name).collect(Collectors.toSet());
     }

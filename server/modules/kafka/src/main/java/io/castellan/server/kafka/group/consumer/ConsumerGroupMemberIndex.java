@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.group.consumer;
 
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.HashMap;
 import java.util.Map;
@@ -9,34 +10,20 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Indexes over a consumer group's state, so that a heartbeat need not scan all members: partition
- * owners, static members and subscription counts. Owned by its group.
+ * owners and subscription counts. Owned by its group.
  */
 final class ConsumerGroupMemberIndex {
   private final Map<TopicIdPartition, String> partitionOwners = new HashMap<>();
-  private final Map<String, String> idsByInstance = new HashMap<>();
   private final Map<String, Integer> topicCounts = new TreeMap<>();
   private final Map<String, Integer> regexCounts = new TreeMap<>();
   private final Map<String, Integer> assignorCounts = new TreeMap<>();
   private final Map<String, Integer> classicProtocolCounts = new HashMap<>();
   private int classicCount;
 
-  void onMemberChanged(
-      String memberId, @Nullable ConsumerGroupMember before, @Nullable ConsumerGroupMember after) {
-    if (before != null) {
-      updateCounts(before, -1);
-      if (before.instanceId() != null) {
-        idsByInstance.remove(before.instanceId(), memberId);
-      }
+  void updateCounts(@Nullable ConsumerGroupMember member, int delta) {
+    if (member == null) {
+      return;
     }
-    if (after != null) {
-      updateCounts(after, 1);
-      if (after.instanceId() != null) {
-        idsByInstance.put(after.instanceId(), memberId);
-      }
-    }
-  }
-
-  private void updateCounts(ConsumerGroupMember member, int delta) {
     member.topics().forEach(topic -> add(topicCounts, topic, delta));
     if (!member.regex().isEmpty()) {
       add(regexCounts, member.regex(), delta);
@@ -61,21 +48,13 @@ final class ConsumerGroupMemberIndex {
 
   void onAssignmentChanged(
       String memberId,
-      @Nullable ConsumerMemberAssignment before,
-      @Nullable ConsumerMemberAssignment after) {
+      @Nullable MemberAssignment<TopicIdPartition> before,
+      @Nullable MemberAssignment<TopicIdPartition> after) {
     if (before != null) {
-      before.assigned().keySet().forEach(partition -> partitionOwners.remove(partition, memberId));
-      before
-          .pendingRevocation()
-          .keySet()
-          .forEach(partition -> partitionOwners.remove(partition, memberId));
+      before.forEachHeld(partition -> partitionOwners.remove(partition, memberId));
     }
     if (after != null) {
-      after.assigned().keySet().forEach(partition -> partitionOwners.put(partition, memberId));
-      after
-          .pendingRevocation()
-          .keySet()
-          .forEach(partition -> partitionOwners.put(partition, memberId));
+      after.forEachHeld(partition -> partitionOwners.put(partition, memberId));
     }
   }
 
@@ -83,11 +62,6 @@ final class ConsumerGroupMemberIndex {
   boolean isFree(TopicIdPartition partition, String forMember) {
     String owner = partitionOwners.get(partition);
     return owner == null || owner.equals(forMember);
-  }
-
-  /** Returns the member id of the static member with the instance id, or null. */
-  @Nullable String staticMemberId(String instanceId) {
-    return idsByInstance.get(instanceId);
   }
 
   /** Returns the subscribed topic names, sorted. */

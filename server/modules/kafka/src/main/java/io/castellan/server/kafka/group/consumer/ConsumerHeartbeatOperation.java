@@ -1,86 +1,107 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.group.common.Group;
-import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.group.assignor.ServerSideAssignor;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
+import io.castellan.server.kafka.group.common.MemberState;
+import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles a join or regular heartbeat of a consumer group member: updates its subscription,
- * reconciles it and returns its assignment.
+ * Handles a heartbeat of a consumer group member. It leaves the group, or updates its subscription
+ * and is reconciled.
  */
-final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
+record ConsumerHeartbeatOperation(ConsumerGroup group, ConsumerHeartbeatRequest request)
+    implements ModernGroup.Change<HeartbeatResult> {
   /**
    * The lower bound of the shortened heartbeat interval for a member that is waiting for
    * partitions.
    */
   private static final int MIN_FAST_INTERVAL_MS = 200;
 
-  private final ConsumerGroup group;
-  private final ConsumerGroupPersistentState tables;
-  private final ConsumerHeartbeatRequest request;
-  private final Consumer<ConsumerHeartbeatResult> callback;
-  private @Nullable ConsumerHeartbeatResult rejection;
-  private boolean subscriptionChanged;
-
-  ConsumerHeartbeatOperation(
-      ConsumerGroup group,
-      ConsumerHeartbeatRequest request,
-      Consumer<ConsumerHeartbeatResult> callback) {
-    this.group = group;
-    this.tables = group.tables;
-    this.request = request;
-    this.callback = callback;
-  }
-
   @Override
-  public void apply(long nowMs) {
-    String regex = request.regex();
-    rejection = group.validator.validate(request);
-    if (rejection == null && regex != null) {
-      rejection = group.regexes.validate(regex);
-    }
-    if (rejection != null) {
-      return;
-    }
+  public ModernGroup.Reply<HeartbeatResult> apply(long nowMs) throws GroupException {
     String memberId = request.memberId();
-    String currentMemberId =
-        request.instanceId() == null ? null : tables.index.staticMemberId(request.instanceId());
-    ConsumerGroupMember before =
-        tables.members.get(currentMemberId == null ? memberId : currentMemberId);
-    ConsumerGroupMember after = mergeWithRequest(before);
-    if (!group.admits(memberId, currentMemberId, after)) {
-      rejection = ConsumerHeartbeatResult.forError(ErrorCode.GROUP_MAX_SIZE_REACHED, Group.NO_ROOM);
-      return;
+    if (request.epoch() < 0) {
+      group.validateIdentity(memberId, request.instanceId());
+      group.leave(memberId, request.epoch(), nowMs);
+      return () -> HeartbeatResult.left(memberId, request.epoch());
     }
-    if (currentMemberId != null && !currentMemberId.equals(memberId)) {
-      group.replaceStaticMember(currentMemberId, memberId);
+    String staticId = group.staticMemberId(request.instanceId());
+    validateAssignor();
+    if (request.epoch() == MemberAssignment.JOIN_EPOCH) {
+      validateJoin(staticId);
+    } else {
+      group.validateIdentity(memberId, request.instanceId());
+      validateEpoch();
     }
-    if (hasLeftTemporarily()) {
-      // A static member that left temporarily is rejoining, so reset its member epoch.
-      tables.currentAssignments.put(memberId, tables.current(memberId).withEpoch(0));
-    }
+    group.regexes.validate(request.regex());
 
-    String preferredAssignor = tables.index.preferredAssignor();
-    tables.members.put(memberId, after);
-    subscriptionChanged = !after.hasSameSubscription(before);
+    ConsumerGroupMember before = group.members.get(staticId == null ? memberId : staticId);
+    ConsumerGroupMember after = mergeWithRequest(before);
+    group.admit(memberId, staticId, after);
+    MemberAssignment<TopicIdPartition> current = group.current(memberId);
+    if (current.hasLeftTemporarily()) {
+      // A static member that left temporarily is rejoining, so reset its member epoch.
+      group.currentAssignments.put(memberId, MemberAssignment.stable(0, 0, current.assigned()));
+    }
+    String preferredAssignor = group.index.preferredAssignor();
+    group.members.put(memberId, after);
+    boolean subscriptionChanged = !after.hasSameSubscription(before);
     if (subscriptionChanged
-        || !Objects.equals(preferredAssignor, tables.index.preferredAssignor())) {
+        || !Objects.equals(preferredAssignor, group.index.preferredAssignor())) {
       group.targetAssigner.onChange();
     }
     group.regexes.maybeResolve(request.isTopicAuthorized(), nowMs);
+    return () -> reconcile(subscriptionChanged, nowMs);
   }
 
-  private boolean hasLeftTemporarily() {
-    return tables.current(request.memberId()).epoch()
-        == ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH;
+  private void validateAssignor() throws GroupException {
+    ConsumerGroupBrokerConfig options = group.context.options();
+    if (options.assignor(request.assignor()) == null) {
+      List<String> names = options.assignors().stream().map(ServerSideAssignor::name).toList();
+      throw new GroupException(
+          ErrorCode.UNSUPPORTED_ASSIGNOR,
+          String.format(
+              "ServerAssignor %s is not supported. Supported assignors: %s.",
+              request.assignor(), String.join(", ", names)));
+    }
+  }
+
+  private void validateJoin(@Nullable String staticId) throws GroupException {
+    String instanceId = request.instanceId();
+    if (instanceId == null || staticId == null) {
+      if (instanceId != null || !group.hasMember(request.memberId())) {
+        group.checkSize(group.context.options().maxMembers());
+      }
+      return;
+    }
+    boolean released =
+        staticId.equals(request.memberId())
+            || group.current(staticId).hasLeftTemporarily()
+            || group.classicMetadata(staticId) != null;
+    if (!released) {
+      throw GroupException.unreleasedInstance(request.memberId(), instanceId, staticId);
+    }
+  }
+
+  private void validateEpoch() throws GroupException {
+    MemberAssignment<TopicIdPartition> current = group.current(request.memberId());
+    if (current.mustRejoin(request.owned())
+        || !current.acceptsEpoch(request.epoch(), request.owned())) {
+      throw GroupException.fenced(
+          String.format(
+              "The consumer group member %s has epoch %s (expected: %s). The member must abandon"
+                  + " all its partitions and rejoin.",
+              request.memberId(), request.epoch(), current.epoch()));
+    }
   }
 
   /** Merges the request into the member's metadata. Omitted fields keep their values. */
@@ -103,40 +124,32 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
         null);
   }
 
-  @Override
-  public void respond(long nowMs, CoordinatorResult responses) {
-    ConsumerGroupMember member = tables.members.get(request.memberId());
+  private HeartbeatResult reconcile(boolean subscriptionChanged, long nowMs) throws GroupException {
+    String memberId = request.memberId();
+    ConsumerGroupMember member = group.members.get(memberId);
+    MemberAssignment<TopicIdPartition> before = group.current(memberId);
     // A later operation in the same write batch may have removed the member. In that case, respond
     // with an error, because reconciling the member's assignment would add the member back to the
     // group.
-    if (rejection != null || member == null || hasLeftTemporarily()) {
-      responses.respond(
-          callback,
-          rejection != null
-              ? rejection
-              : ConsumerGroupMemberValidator.unknownMember(request.memberId()));
-      return;
+    if (member == null || before.hasLeftTemporarily()) {
+      throw GroupException.unknownMember(memberId);
     }
-    ConsumerMemberAssignment before = tables.current(request.memberId());
-    ConsumerMemberAssignment after =
-        group.reconcile(request.memberId(), member, request.owned(), subscriptionChanged);
+    MemberAssignment<TopicIdPartition> after =
+        group.reconcile(memberId, member, request.owned(), subscriptionChanged);
     MemberHeartbeatConfig heartbeatConfig = group.heartbeatConfig();
-    group.timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig.sessionTimeoutMs());
-    group.timeouts.onReconciled(
-        request.memberId(), before, after, nowMs + member.rebalanceTimeoutMs());
+    group.timeouts.renewSession(memberId, nowMs + heartbeatConfig.sessionTimeoutMs());
+    group.timeouts.onReconciled(memberId, before, after, nowMs + member.rebalanceTimeoutMs());
     boolean sendAssignment =
         request.epoch() == 0
             || request.isFull()
             || !before.assigned().keySet().equals(after.assigned().keySet());
-    responses.respond(
-        callback,
-        new ConsumerHeartbeatResult(
-            ErrorCode.NONE,
-            null,
-            request.memberId(),
-            after.epoch(),
-            intervalMs(after, heartbeatConfig),
-            sendAssignment ? Set.copyOf(after.assigned().keySet()) : null));
+    return new HeartbeatResult(
+        ErrorCode.NONE,
+        null,
+        memberId,
+        after.epoch(),
+        intervalMs(after, heartbeatConfig),
+        sendAssignment ? after.assigned().keySet() : null);
   }
 
   /**
@@ -145,21 +158,15 @@ final class ConsumerHeartbeatOperation implements GroupCoordinatorOperation {
    * one millisecond times the group size, which limits the waiting members to about 1,000
    * heartbeats per second in total.
    */
-  private int intervalMs(ConsumerMemberAssignment after, MemberHeartbeatConfig heartbeatConfig) {
+  private int intervalMs(
+      MemberAssignment<TopicIdPartition> after, MemberHeartbeatConfig heartbeatConfig) {
     boolean isWaiting =
-        after.state() == ConsumerMemberReconciliationState.UNRELEASED_PARTITIONS
-            || group.targetAssigner.isStale()
+        after.state() == MemberState.UNRELEASED
+            || group.isAssignmentStale()
             || group.regexes.isResolving();
     return isWaiting
         ? Math.min(
-            heartbeatConfig.heartbeatIntervalMs(),
-            Math.max(MIN_FAST_INTERVAL_MS, tables.members.rows().size()))
+            heartbeatConfig.heartbeatIntervalMs(), Math.max(MIN_FAST_INTERVAL_MS, group.size()))
         : heartbeatConfig.heartbeatIntervalMs();
-  }
-
-  @Override
-  public void reject(ErrorCode error, CoordinatorResult out) {
-    group.onRollback();
-    out.respond(callback, ConsumerHeartbeatResult.forError(error, null));
   }
 }

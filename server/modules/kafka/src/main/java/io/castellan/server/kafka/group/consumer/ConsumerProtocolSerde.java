@@ -8,12 +8,10 @@ import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.netty.buffer.ByteBuf;
-import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,18 +59,12 @@ final class ConsumerProtocolSerde {
   static Bytes assignment(Set<TopicIdPartition> assigned, Bytes subscription, ClusterImage image) {
     ByteBuf in = subscription.asByteBuf();
     short version = in.readableBytes() < Short.BYTES ? 0 : in.readShort();
-    Map<String, List<Integer>> byName = new TreeMap<>();
-    TopicIdPartition.byTopic(assigned)
-        .forEach(
-            (id, partitions) -> {
-              TopicImage topic = image.topic(id);
-              if (topic != null) {
-                byName.put(topic.name(), partitions);
-              }
-            });
-    List<ConsumerProtocol.TopicPartitions> topics = new ArrayList<>();
-    byName.forEach(
-        (name, partitions) -> topics.add(new ConsumerProtocol.TopicPartitions(name, partitions)));
+    List<ConsumerProtocol.TopicPartitions> topics =
+        TopicIdPartition.byExistingTopic(
+            assigned,
+            image,
+            (topic, numbers) -> new ConsumerProtocol.TopicPartitions(topic.name(), numbers));
+    topics.sort(Comparator.comparing(ConsumerProtocol.TopicPartitions::topic));
     return Bytes.wrap(
         GroupRecordSerde.serialize(
             Math.max(0, Math.min(version, LAST_VERSION)),

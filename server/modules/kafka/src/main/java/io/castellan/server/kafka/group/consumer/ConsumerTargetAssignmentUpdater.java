@@ -7,6 +7,7 @@ import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicMetadataHash;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
@@ -39,29 +40,16 @@ final class ConsumerTargetAssignmentUpdater {
   /** The heap of a partition in a target and a current assignment. */
   private static final int PARTITION_BYTES = 224;
 
-  private final String groupId;
-  private final ModernGroup.ShardHandle shardHandle;
-  private final ConsumerGroupPersistentState tables;
-  private final ConsumerGroupConfigAndServices context;
-  private boolean changed;
+  private final ConsumerGroup group;
+private boolean changed;
   private @Nullable ClusterImage lastImage;
   private long nextAssignmentMs;
 
-  /** The number of partitions in the last target assignment. */
-  private long assignedCount;
-
-  ConsumerTargetAssignmentUpdater(
-      String groupId,
-      ConsumerGroupPersistentState tables,
-      ConsumerGroupConfigAndServices context,
-      ModernGroup.ShardHandle shardHandle) {
-    this.shardHandle = shardHandle;
-    this.groupId = groupId;
-    this.tables = tables;
-    this.context = context;
+  ConsumerTargetAssignmentUpdater(ConsumerGroup group) {
+    this.group = group;
   }
 
-  /** Records that members or subscriptions changed, so the group epoch must be bumped. */
+/** Records that members or subscriptions changed, so the group epoch must be bumped. */
   void onChange() {
     changed = true;
   }
@@ -76,31 +64,29 @@ final class ConsumerTargetAssignmentUpdater {
 
   /** Bumps the group epoch if needed, and recomputes the target assignment if that is due. */
   void update(long nowMs) {
-    if (!tables.epoch.isPresent() && !tables.members.isEmpty()) {
-      tables.epoch.put(ConsumerGroupPersistentState.INITIAL_GROUP_EPOCH);
-      tables.targetEpoch.put(ConsumerGroupPersistentState.INITIAL_TARGET_EPOCH);
+    if (group.groupEpoch.isEmpty() && !group.isEmpty()) {
+      // The first member has joined, so store the initial epochs.
+      group.groupEpoch.put(group.groupEpoch.get());
+      group.targetEpoch.put(new TargetAssignmentEpoch(group.epoch(), 0));
     }
-    ClusterImage image = context.cluster().get();
-    // Metadata without any topic means that this broker has not received the cluster metadata yet,
-    // because at least __consumer_offsets must exist. Computing an assignment now would revoke all
-    // partitions.
-    boolean hasMetadata = !image.topics().isEmpty();
-    if (changed || (image != lastImage && hasMetadata)) {
-      GroupEpoch epoch = tables.epoch.get();
+    ClusterImage image = group.image();
+    boolean hasMetadata = ModernGroup.hasMetadata(image);
+if (changed || (image != lastImage && hasMetadata)) {
+      GroupEpoch epoch = group.groupEpoch.get();
       long hash =
-          hasMetadata ? TopicMetadataHash.of(tables.subscribedTopics(), image) : epoch.topicsHash();
-      if (changed || (hash != epoch.topicsHash() && !tables.members.isEmpty())) {
-        tables.legacyPartitionMetadata.remove();
-        tables.epoch.put(epoch.next(hash));
+          hasMetadata ? TopicMetadataHash.ofConsumer(group.subscribedTopics(), image) : epoch.topicsHash();
+      if (changed || (hash != epoch.topicsHash() && !group.isEmpty())) {
+        group.legacyPartitionMetadata.remove();
+        group.groupEpoch.put(epoch.next(hash));
       }
-      if (changed && tables.members.isEmpty()) {
-        tables.targetEpoch.put(new TargetAssignmentEpoch(tables.targetEpoch.get().epoch(), nowMs));
+      if (changed && group.isEmpty()) {
+        group.targetEpoch.put(new TargetAssignmentEpoch(group.assignmentEpoch(), nowMs));
       }
       changed = false;
       // An empty group gets no heartbeats, and would keep an old image in memory.
-      lastImage = tables.members.isEmpty() ? null : image;
+      lastImage = group.isEmpty() ? null : image;
     }
-    if (isStale() && nowMs >= nextAssignmentMs) {
+    if (group.isAssignmentStale() && nowMs >= nextAssignmentMs) {
       if (hasMetadata) {
         assign(image, nowMs);
       } else {
@@ -109,20 +95,15 @@ final class ConsumerTargetAssignmentUpdater {
     }
   }
 
-  /** Returns whether the target assignment of a non-empty group is older than the group epoch. */
-  boolean isStale() {
-    return tables.epoch.get().epoch() > tables.targetEpoch.get().epoch()
-        && !tables.members.isEmpty();
-  }
-
-  /** Returns the time at which {@link #update} must next be called. */
+  
+/** Returns the time at which {@link #update} must next be called. */
   long wakeAtMs() {
-    return isStale() ? nextAssignmentMs : Long.MAX_VALUE;
+    return group.isAssignmentStale() ? nextAssignmentMs : Long.MAX_VALUE;
   }
 
   private void assign(ClusterImage image, long nowMs) {
-    int memberCount = tables.members.rows().size();
-    int intervalMs = context.options().assignmentIntervalMs().applyAsInt(groupId);
+    int memberCount = group.size();
+    int intervalMs = group.context.options().assignmentIntervalMs().applyAsInt(group.id());
     nextAssignmentMs =
         nowMs
             + (intervalMs == ConsumerGroupBrokerConfig.INTERVAL_BY_GROUP_SIZE
@@ -131,7 +112,7 @@ final class ConsumerTargetAssignmentUpdater {
     Map<ConsumerGroupMember, Set<Uuid>> topicsBySubscription = new HashMap<>();
     List<AssignorMemberSpec> subscribers = new ArrayList<>(memberCount);
     Set<Uuid> topics = new HashSet<>();
-    tables
+    group
         .members
         .rows()
         .forEach(
@@ -146,25 +127,22 @@ final class ConsumerTargetAssignmentUpdater {
                       member.instanceId(),
                       member.rack(),
                       subscribed,
-                      tables.target(memberId)));
+                      group.target(memberId)));
             });
     if (!admitsAssignment(topics, image)) {
       nextAssignmentMs = nowMs + MAX_DEFAULT_INTERVAL_MS;
       return;
     }
-    ServerSideAssignor assignor = context.options().assignor(tables.index.preferredAssignor());
+    ServerSideAssignor assignor = group.context.options().assignor(group.index.preferredAssignor());
     if (assignor == null) {
       // The members' preferred assignor is no longer in the broker config, so use the default
       // assignor.
-      assignor = context.options().assignors().get(0);
+      assignor = group.context.options().assignors().get(0);
     }
-    assignor
-        .assign(subscribers, PartitionRackLookup.of(topics, image))
-        .forEach((memberId, target) -> tables.targetAssignments.put(memberId, Set.copyOf(target)));
-    tables.targetEpoch.put(new TargetAssignmentEpoch(tables.epoch.get().epoch(), nowMs));
-  }
+    group.setTargetAssignment(assignor.assign(subscribers, PartitionRackLookup.of(topics, image)), nowMs);
+}
 
-  /**
+/**
    * Returns a cache key that holds only the member's subscription, so that members with equal
    * subscriptions share one lookup of their topics.
    */
@@ -180,21 +158,15 @@ final class ConsumerTargetAssignmentUpdater {
       TopicImage topic = image.topic(id);
       count += topic == null ? 0 : topic.partitions().size();
     }
-    long held =
-        Math.max(
-            assignedCount,
-            tables.targetAssignments.rows().values().stream().mapToLong(Set::size).sum());
-    boolean admitted = count <= held || shardHandle.admitsMembers((count - held) * PARTITION_BYTES);
-    assignedCount = admitted ? count : held;
-    return admitted;
-  }
+    return group.admitsAssignment(count, PARTITION_BYTES);
+}
 
-  /** Returns the ids of the existing topics that a member subscribes to. */
+/** Returns the ids of the existing topics that a member subscribes to. */
   Set<Uuid> topicsOf(ConsumerGroupMember member, ClusterImage image) {
     Set<Uuid> topics = new HashSet<>();
     member.topics().forEach(name -> addTopic(name, image, topics));
     ResolvedRegularExpression resolved =
-        member.regex().isEmpty() ? null : tables.regexes.get(member.regex());
+        member.regex().isEmpty() ? null : group.resolvedRegexes.get(member.regex());
     if (resolved != null) {
       resolved.topics().forEach(name -> addTopic(name, image, topics));
     }
@@ -210,9 +182,9 @@ final class ConsumerTargetAssignmentUpdater {
 
   /** Returns the member's target assignment, restricted to its current subscription. */
   Set<TopicIdPartition> targetOf(String memberId, ConsumerGroupMember member) {
-    Set<Uuid> subscribed = topicsOf(member, context.cluster().get());
+    Set<Uuid> subscribed = topicsOf(member, group.image());
     Set<TopicIdPartition> target = new HashSet<>();
-    for (TopicIdPartition partition : tables.target(memberId)) {
+    for (TopicIdPartition partition : group.target(memberId)) {
       if (subscribed.contains(partition.topicId())) {
         target.add(partition);
       }

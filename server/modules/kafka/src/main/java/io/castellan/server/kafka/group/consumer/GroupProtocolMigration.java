@@ -8,7 +8,6 @@ import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
-import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.ArrayList;
 import java.util.List;
@@ -20,48 +19,27 @@ import org.jspecify.annotations.Nullable;
  * Migrates a group between protocols online. A classic group is upgraded when the first consumer
  * protocol member joins, and downgraded when the last one leaves. Owned by the group.
  */
-final class GroupProtocolMigration {
-  private final ConsumerGroup group;
-  private final ConsumerGroupPersistentState tables;
-  private final ConsumerGroupConfigAndServices context;
-  private final GroupStateWriteQueue writeQueue;
-  private final ModernGroup.ShardHandle shardHandle;
-
-  GroupProtocolMigration(
-      ConsumerGroup group,
-      ConsumerGroupConfigAndServices context,
-      GroupStateWriteQueue writeQueue,
-      ModernGroup.ShardHandle shardHandle) {
-    this.group = group;
-    this.tables = group.tables;
-    this.context = context;
-    this.writeQueue = writeQueue;
-    this.shardHandle = shardHandle;
-  }
-
+record GroupProtocolMigration(ConsumerGroup group) {
   /** Starts an online upgrade; see {@link ModernGroup#upgradeFrom}. */
   boolean upgradeFrom(Group previous, long nowMs, CoordinatorResult out) {
     if (!(previous instanceof ClassicGroup classic)
-        || !context.options().migration().allowsUpgrade()
+        || !group.context.options().migration().allowsUpgrade()
         || !classic.protocolType().equals(group.protocolType())) {
       return false;
     }
     PersistedClassicGroup stored = classic.describe();
     ClassicGroupUpgradeOperation upgrade =
-        stored.members().size() > context.options().maxMembers()
+        stored.members().size() > group.context.options().maxMembers()
             ? null
             : ClassicGroupUpgradeOperation.of(
-                stored,
-                tables,
-                group.image(),
-                rejections -> revertUpgrade(stored, nowMs, rejections));
+                stored, group, rejections -> revertUpgrade(stored, nowMs, rejections));
     if (upgrade == null) {
       return false;
     }
-    writeQueue.prependToNextWrite(classic.allTombstones());
+    group.writeQueue.prependToNextWrite(classic.allTombstones());
     classic.close(ErrorCode.REBALANCE_IN_PROGRESS, nowMs, out);
-    writeQueue.submit(upgrade, nowMs, out);
-    group.startSessions(nowMs);
+    group.writeQueue.submit(upgrade, nowMs, out);
+    group.onLoaded(nowMs, out);
     return true;
   }
 
@@ -71,24 +49,24 @@ final class GroupProtocolMigration {
    * reached the log despite the failure, so tombstones are written for them.
    */
   private void revertUpgrade(PersistedClassicGroup stored, long nowMs, CoordinatorResult out) {
-    if (writeQueue.isClosed()) {
+    if (group.writeQueue.isClosed()) {
       // The group has moved to another coordinator, so this coordinator must not revert the failed
       // upgrade.
       return;
     }
-    ClassicGroup classic = context.classicFactory().restore(stored, nowMs);
-    shardHandle.replaceWith(classic);
+    ClassicGroup classic = group.context.classicFactory().restore(stored, nowMs);
+    group.shardHandle.replaceWith(classic);
     classic.resumeAfterFailedUpgrade(group.tombstones(), out);
-    writeQueue.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, out);
+    group.writeQueue.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, out);
   }
 
   /** Downgrades the group to the classic protocol if only classic members remain. */
   void maybeDowngrade(CoordinatorResult out) {
-    int count = tables.members.rows().size();
+    int count = group.size();
     if (count == 0
-        || tables.index.classicCount() < count
-        || count > context.classicFactory().options().maxMembers()
-        || !context.options().migration().allowsDowngrade()) {
+        || group.index.classicCount() < count
+        || count > group.context.classicFactory().options().maxMembers()
+        || !group.context.options().migration().allowsDowngrade()) {
       return;
     }
     PersistedClassicGroup classic = snapshot();
@@ -97,15 +75,15 @@ final class GroupProtocolMigration {
     }
     List<CoordinatorRecord> records = new ArrayList<>(group.tombstones());
     records.add(ClassicGroup.record(classic));
-    List<CoordinatorRecord> repairRecords = new ArrayList<>(tables.records());
+    List<CoordinatorRecord> repairRecords = new ArrayList<>(group.records());
     repairRecords.add(0, ClassicGroup.tombstone(classic.groupId()));
-    writeQueue.writeFinal(
+    group.writeQueue.writeFinal(
         records,
         (nowMs, next) -> {
-          ClassicGroup successor = context.classicFactory().restore(classic, nowMs);
+          ClassicGroup successor = group.context.classicFactory().restore(classic, nowMs);
           successor.rebalance(nowMs, next);
-          shardHandle.replaceWith(successor);
-          writeQueue.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, next);
+          group.shardHandle.replaceWith(successor);
+          group.writeQueue.close(ErrorCode.COORDINATOR_NOT_AVAILABLE, next);
         },
         repairRecords,
         out);
@@ -115,7 +93,7 @@ final class GroupProtocolMigration {
    * Converts the group to a classic group snapshot; returns null if its members share no protocol.
    */
   private @Nullable PersistedClassicGroup snapshot() {
-    Map<String, ConsumerGroupMember> members = new TreeMap<>(tables.members.rows());
+    Map<String, ConsumerGroupMember> members = new TreeMap<>(group.members.rows());
     String protocolName = commonProtocol(members);
     if (protocolName == null) {
       return null;
@@ -136,15 +114,13 @@ final class GroupProtocolMigration {
                     classic.sessionTimeoutMs(),
                     subscription,
                     ConsumerProtocolSerde.assignment(
-                        tables.current(memberId).assigned().keySet(),
-                        subscription,
-                        group.image())));
+                        group.current(memberId).assigned().keySet(), subscription, group.image())));
           }
         });
     return new PersistedClassicGroup(
         group.id(),
         group.protocolType(),
-        tables.epoch.get().epoch(),
+        group.epoch(),
         protocolName,
         stored.get(0).memberId(),
         -1,

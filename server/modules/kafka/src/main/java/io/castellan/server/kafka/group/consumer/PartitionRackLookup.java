@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.assignor.SubscribedTopicMetadata;
+import io.castellan.server.kafka.group.common.TopicMetadataHash;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -18,7 +19,7 @@ final class PartitionRackLookup {
   private PartitionRackLookup() {}
 
   static SubscribedTopicMetadata of(Set<Uuid> ids, ClusterImage image) {
-    boolean racksKnown = anyBrokerHasRack(image);
+    boolean racksKnown = TopicMetadataHash.anyBrokerHasRack(image);
     Map<Uuid, List<Set<String>>> racks = new HashMap<>();
     for (Uuid id : ids) {
       TopicImage topic = image.topic(id);
@@ -31,10 +32,6 @@ final class PartitionRackLookup {
       }
     }
     return new SubscribedTopicMetadata(racks);
-  }
-
-  static boolean anyBrokerHasRack(ClusterImage image) {
-    return image.brokers().values().stream().anyMatch(broker -> broker.rack() != null);
   }
 
   static Set<String> of(PartitionImage partition, ClusterImage image) {

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
-import io.castellan.server.kafka.group.common.ModernGroup;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.Collection;
 import java.util.HashMap;
@@ -43,12 +43,8 @@ final class RegexSubscriptionRefresher {
    */
   private static final int INITIAL_BACKOFF_MS = 60_000;
 
-  private final ConsumerGroupPersistentState tables;
-  private final ConsumerTargetAssignmentUpdater targetAssigner;
-  private final ConsumerGroupConfigAndServices context;
-  private final String groupId;
-  private final ModernGroup.ShardHandle shardHandle;
-  private boolean resolving;
+  private final ConsumerGroup group;
+private boolean resolving;
 
   /**
    * The regular expressions that were last submitted for matching against topic names and have no
@@ -68,49 +64,36 @@ final class RegexSubscriptionRefresher {
 
   private record Backoff(long untilMs, long lengthMs) {}
 
-  RegexSubscriptionRefresher(
-      String groupId,
-      ConsumerGroupPersistentState tables,
-      ConsumerTargetAssignmentUpdater targetAssigner,
-      ConsumerGroupConfigAndServices context,
-      ModernGroup.ShardHandle shardHandle) {
-    this.shardHandle = shardHandle;
-    this.groupId = groupId;
-    this.tables = tables;
-    this.targetAssigner = targetAssigner;
-    this.context = context;
+  RegexSubscriptionRefresher(ConsumerGroup group) {
+    this.group = group;
   }
 
-  /**
-   * Checks whether a member may subscribe with the regular expression. Returns null if it may, and
-   * otherwise the error response.
-   */
-  @Nullable ConsumerHeartbeatResult validate(String regex) {
-    Set<String> subscribed = tables.index.regexes();
-    if (regex.isEmpty() || subscribed.contains(regex)) {
-      return null;
+  /** Checks that a member may subscribe with the regular expression; null means unchanged. */
+  void validate(@Nullable String regex) throws GroupException {
+    Set<String> subscribed = group.index.regexes();
+    if (regex == null || regex.isEmpty() || subscribed.contains(regex)) {
+      return;
     }
     if (subscribed.size() >= MAX_REGEXES) {
-      return ConsumerHeartbeatResult.forError(
+      throw new GroupException(
           ErrorCode.INVALID_REGULAR_EXPRESSION,
           "SubscribedTopicRegex is rejected because the group already has the maximum of "
-              + subscribed.size()
-              + " distinct regular expressions.");
+              + subscribed.size() + " distinct regular expressions.");
     }
-    return context.regexResolver().isValid(regex)
-        ? null
-        : ConsumerHeartbeatResult.forError(
-            ErrorCode.INVALID_REGULAR_EXPRESSION,
-            "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
+    if (!group.context.regexResolver().isValid(regex)) {
+      throw new GroupException(
+          ErrorCode.INVALID_REGULAR_EXPRESSION,
+          "SubscribedTopicRegex `" + regex + "` is not a valid regular expression.");
+    }
   }
 
-  /**
+/**
    * Removes the stored topic matches of regular expressions that no member subscribes to any more.
    */
   void removeUnused() {
-    Set<String> unused = new TreeSet<>(tables.regexes.rows().keySet());
-    unused.removeAll(tables.index.regexes());
-    unused.forEach(tables.regexes::remove);
+    Set<String> unused = new TreeSet<>(group.resolvedRegexes.rows().keySet());
+    unused.removeAll(group.index.regexes());
+    unused.forEach(group.resolvedRegexes::remove);
   }
 
   /**
@@ -119,7 +102,7 @@ final class RegexSubscriptionRefresher {
    * @param isTopicAuthorized tests whether the requesting member may describe a topic
    */
   void maybeResolve(Predicate<String> isTopicAuthorized, long nowMs) {
-    Set<String> subscribed = tables.index.regexes();
+    Set<String> subscribed = group.index.regexes();
     if (!backoffs.isEmpty()) {
       subscribed = withoutBackedOff(subscribed, nowMs);
     }
@@ -127,20 +110,20 @@ final class RegexSubscriptionRefresher {
       return;
     }
     unresolved.retainAll(subscribed);
-    ClusterImage image = context.cluster().get();
+    ClusterImage image = group.image();
     long sinceRefreshMs = nowMs - lastRefreshMs;
     if (!unresolved.isEmpty()) {
       // Resume with the regular expressions that the previous attempt had no time for. If every
       // attempt started from the first expression, the last ones might never be resolved.
       resolve(List.copyOf(unresolved), isTopicAuthorized);
     } else if ((image != lastImage && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
-        || sinceRefreshMs >= context.options().regexRefreshMs()) {
+        || sinceRefreshMs >= group.context.options().regexRefreshMs()) {
       lastImage = image;
       lastRefreshMs = nowMs;
       resolve(subscribed, isTopicAuthorized);
-    } else if (!tables.regexes.rows().keySet().containsAll(subscribed)) {
+    } else if (!group.resolvedRegexes.rows().keySet().containsAll(subscribed)) {
       Set<String> newRegexes = new HashSet<>(subscribed);
-      newRegexes.removeAll(tables.regexes.rows().keySet());
+      newRegexes.removeAll(group.resolvedRegexes.rows().keySet());
       resolve(newRegexes, isTopicAuthorized);
     }
   }
@@ -163,7 +146,7 @@ final class RegexSubscriptionRefresher {
     resolving = true;
     unresolved.clear();
     unresolved.addAll(regexes);
-    context.regexResolver().resolve(groupId, List.copyOf(unresolved), isTopicAuthorized);
+    group.context.regexResolver().resolve(group.id(), List.copyOf(unresolved), isTopicAuthorized);
   }
 
   /**
@@ -204,13 +187,13 @@ final class RegexSubscriptionRefresher {
         onResolved(topicsByRegex.keySet(), nowMs);
         topicsByRegex.forEach(
             (regex, topics) -> {
-              ResolvedRegularExpression before = tables.regexes.get(regex);
+              ResolvedRegularExpression before = group.resolvedRegexes.get(regex);
               boolean changed = before == null || !before.topics().equals(topics);
               if (changed
-                  && tables.index.regexes().contains(regex)
-                  && shardHandle.admitsMembers(HeapSize.of(topics) - HeapSize.of(before))) {
-                tables.regexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
-                targetAssigner.onChange();
+                  && group.index.regexes().contains(regex)
+                  && group.shardHandle.admitsMembers(HeapSize.of(topics) - HeapSize.of(before))) {
+                group.resolvedRegexes.put(regex, new ResolvedRegularExpression(topics, nowMs));
+                group.targetAssigner.onChange();
               }
             });
       }
@@ -218,7 +201,7 @@ final class RegexSubscriptionRefresher {
       @Override
       public void reject(ErrorCode error, CoordinatorResult out) {
         unresolved.addAll(topicsByRegex.keySet());
-        targetAssigner.onRollback();
+        group.targetAssigner.onRollback();
       }
     };
   }

@@ -2,118 +2,76 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.GroupEpoch;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.GroupField;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
+import io.castellan.server.kafka.group.common.GroupTable;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
-import io.castellan.server.kafka.group.common.MemberTimeouts;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
-import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A share group (KIP-932). Owned by its shard's lane. */
-public final class ShareGroup implements ModernGroup {
-  /** The heap that a group without state holds, with its entry in the shard. */
+public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdPartition> {
+  private static final int FIRST_EPOCH = 0;
   private static final int EMPTY_BYTES = 2000;
+  private static final Schema<ShareGroupMember, TopicIdPartition> SCHEMA =
+      new Schema<>(GroupKind.SHARE, FIRST_EPOCH, EMPTY_BYTES,
+          ShareGroupRecords.MEMBER, ShareGroupRecords.TARGET_EPOCH, ShareGroupRecords.TARGET, ShareGroupRecords.CURRENT);
 
-  final ShareGroupPersistentState tables;
-  final ShareTargetAssignmentUpdater targetAssigner;
+  final GroupField<GroupEpoch> groupEpoch = field(ShareGroupRecords.EPOCH, new GroupEpoch(FIRST_EPOCH, 0));
+  final GroupField<ShareStatePartitionMetadata> stateMetadata = field(ShareGroupRecords.STATE_METADATA, ShareStatePartitionMetadata.NONE);
+  final ShareTargetAssignmentUpdater targetAssigner = new ShareTargetAssignmentUpdater(this);
   final ShareGroupConfigAndServices context;
-  final MemberTimeouts timeouts;
-  final ShardHandle shardHandle;
 
-  final ShareStateRequestSender stateSync;
-
-  private final String id;
-  private final GroupStateWriteQueue writeQueue;
+  private final ShareStateRequestSender stateSync;
+  private final List<GroupTable<?>> tables = List.of(currentAssignments, targetAssignments, members, stateMetadata, targetEpoch, groupEpoch);
 
   /** Creates an empty group. */
   public ShareGroup(String id, ShareGroupConfigAndServices context, ShardHandle shardHandle) {
-    this.id = id;
+    super(id, SCHEMA, context.cluster(), shardHandle);
     this.context = context;
-    this.shardHandle = shardHandle;
     this.stateSync = new ShareStateRequestSender(this, context.stateClient());
-    this.writeQueue =
-        new GroupStateWriteQueue(
-            this::updateTargetAssignment,
-            (nowMs, out) -> {
-              checkPendingDeletions(nowMs, out);
-              shardHandle.rescheduleTimer();
-            });
-    this.tables = new ShareGroupPersistentState(id, writeQueue);
-    this.timeouts = new MemberTimeouts(tables.members);
-    this.targetAssigner = new ShareTargetAssignmentUpdater(tables, context.cluster(), shardHandle);
-  }
-
-  private void checkPendingDeletions(long nowMs, CoordinatorResult out) {
-    if (writeQueue.isIdle()) {
-      stateSync.checkPendingDeletions(nowMs, out);
-    }
-  }
-
-  private void updateTargetAssignment(long nowMs) {
-    targetAssigner.update(nowMs);
   }
 
   /** Handles a ShareGroupHeartbeat request. Responds once its changes are committed. */
-  public void heartbeat(
-      ShareHeartbeatRequest request,
-      Consumer<ShareHeartbeatResult> callback,
-      long nowMs,
-      CoordinatorResult out) {
-    if (request.epoch() < 0) {
-      writeQueue.submit(
-          new ShareGroupLeaveOperation(this, List.of(request.memberId()), callback), nowMs, out);
-      return;
-    }
-    if (tables.members.get(request.memberId()) != null) {
+  public void heartbeat(ShareHeartbeatRequest request, Consumer<HeartbeatResult> callback, long nowMs, CoordinatorResult out) {
+    if (request.epoch() >= 0) {
       // Renew the session now, so that a slow log write cannot expire the member.
-      timeouts.renewSession(request.memberId(), nowMs + heartbeatConfig().sessionTimeoutMs());
+      renewSession(request.memberId(), nowMs);
     }
-    writeQueue.submit(new ShareGroupHeartbeatOperation(this, request, callback), nowMs, out);
-  }
-
-  static ShareHeartbeatResult unknownMember(String memberId) {
-    return ShareHeartbeatResult.forError(
-        ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of the group.");
-  }
-
-  void removeMember(String memberId) {
-    timeouts.cancelAll(memberId);
-    tables.removeMember(memberId);
-    targetAssigner.onChange();
+    submit(new ShareGroupHeartbeatOperation(this, request), HeartbeatResult::forError, callback, nowMs, out);
   }
 
   MemberHeartbeatConfig heartbeatConfig() {
-    return context.heartbeatConfigs().of(id);
+    return context.heartbeatConfigs().of(id());
   }
 
-  // ---- share partition state ----
+// ---- share partition state ----
 
   /**
    * Returns whether some partitions cannot be assigned yet because their state is being
    * initialized.
    */
   boolean isInitializing() {
-    return !tables.stateMetadata.get().initializing().isEmpty();
+    return !stateMetadata.get().initializing().isEmpty();
   }
 
-  /** Returns the group epoch, which increases with every change of members or subscriptions. */
-  public int epoch() {
-    return tables.epoch.get().epoch();
-  }
-
-  /**
+  
+/**
    * Called when the share coordinators have initialized partitions; see {@link
    * ShareGroupStateClient}.
    */
@@ -121,7 +79,7 @@ public final class ShareGroup implements ModernGroup {
       Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
     if (stateSync.onStateInitialized(partitions)) {
       updateStateMetadata(
-          stateMetadata -> stateMetadata.markInitialized(partitions),
+          before -> before.markInitialized(partitions),
           false,
           error -> {},
           nowMs,
@@ -136,7 +94,7 @@ public final class ShareGroup implements ModernGroup {
   public void onStateDeleted(Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
     if (stateSync.onStateDeleted(partitions)) {
       updateStateMetadata(
-          stateMetadata -> stateMetadata.markDeleted(partitions), false, error -> {}, nowMs, out);
+          before -> before.markDeleted(partitions), false, error -> {}, nowMs, out);
     }
     checkPendingDeletions(nowMs, out);
   }
@@ -144,10 +102,10 @@ public final class ShareGroup implements ModernGroup {
   /** Starts deleting the share partition state of the deleted topics. */
   @Override
   public void onTopicsDeleted(Set<Uuid> topics, long nowMs, CoordinatorResult out) {
-    ShareStatePartitionMetadata metadata = tables.stateMetadata.get();
+    ShareStatePartitionMetadata metadata = stateMetadata.get();
     if (!metadata.withDeleting(topics::contains).equals(metadata)) {
       updateStateMetadata(
-          stateMetadata -> stateMetadata.withDeleting(topics::contains),
+          before -> before.withDeleting(topics::contains),
           false,
           error -> {},
           nowMs,
@@ -163,9 +121,9 @@ public final class ShareGroup implements ModernGroup {
   public void prepareDeletion(
       CoordinatorResult.CommitCallback callback, long nowMs, CoordinatorResult out) {
     stateSync.awaitDeletion(callback);
-    if (!tables.stateMetadata.get().isEmpty()) {
+    if (!stateMetadata.get().isEmpty()) {
       updateStateMetadata(
-          stateMetadata -> stateMetadata.withDeleting(topic -> true),
+          before -> before.withDeleting(topic -> true),
           true,
           error -> {},
           nowMs,
@@ -174,36 +132,35 @@ public final class ShareGroup implements ModernGroup {
     checkPendingDeletions(nowMs, out);
   }
 
-  private interface MetadataUpdate {
-    ShareStatePartitionMetadata apply(ShareStatePartitionMetadata before);
+  private void checkPendingDeletions(long nowMs, CoordinatorResult out) {
+    if (writeQueue.isIdle()) {
+      stateSync.checkPendingDeletions(nowMs, out);
+    }
   }
 
+  /**
+   * Updates the record of which partitions have state in the share coordinator.
+   *
+   * @param callback receives {@code NONE} once the log write is committed, or an error
+   */
   private void updateStateMetadata(
-      MetadataUpdate change,
-      boolean requireEmpty,
-      Consumer<ErrorCode> callback,
-      long nowMs,
-      CoordinatorResult out) {
-    writeQueue.submit(
-        new ShareGroupStatePartitionMetadataUpdater(
-            this,
-            () -> {
-              if (requireEmpty && !isEmpty()) {
-                return ErrorCode.NON_EMPTY_GROUP;
-              }
-              tables.stateMetadata.put(change.apply(tables.stateMetadata.get()));
-              return ErrorCode.NONE;
-            },
-            callback),
-        nowMs,
-        out);
+      UnaryOperator<ShareStatePartitionMetadata> update, boolean requireEmpty, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
+    Change<ErrorCode> change =
+        laterMs -> {
+          if (requireEmpty && !isEmpty()) {
+            return () -> ErrorCode.NON_EMPTY_GROUP;
+          }
+          stateMetadata.put(update.apply(stateMetadata.get()));
+          targetAssigner.onChange();
+          return () -> ErrorCode.NONE;
+        };
+    submit(change, GroupException::code, callback, nowMs, out);
   }
 
-  /** Returns the initialized partitions by topic id. */
+/** Returns the initialized partitions by topic id. */
   public Map<Uuid, Set<Integer>> initializedPartitions() {
     Map<Uuid, Set<Integer>> initialized = new TreeMap<>();
-    tables
-        .stateMetadata
+    stateMetadata
         .get()
         .initialized()
         .forEach((id, topic) -> initialized.put(id, topic.partitions()));
@@ -219,9 +176,9 @@ public final class ShareGroup implements ModernGroup {
   public void bumpStateEpoch(
       BiConsumer<ErrorCode, Integer> callback, long nowMs, CoordinatorResult out) {
     updateStateMetadata(
-        stateMetadata -> stateMetadata,
+        before -> before,
         true,
-        error -> callback.accept(error, tables.epoch.get().epoch()),
+        error -> callback.accept(error, epoch()),
         nowMs,
         out);
   }
@@ -240,8 +197,8 @@ public final class ShareGroup implements ModernGroup {
       long nowMs,
       CoordinatorResult out) {
     updateStateMetadata(
-        stateMetadata ->
-            stateMetadata.with(
+        before ->
+            before.with(
                 topicId, new ShareStatePartitionMetadata.TopicPartitions(name, partitions)),
         false,
         callback,
@@ -258,8 +215,8 @@ public final class ShareGroup implements ModernGroup {
   public void removeTopicMetadata(
       Set<Uuid> topics, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
     updateStateMetadata(
-        stateMetadata -> {
-          ShareStatePartitionMetadata remaining = stateMetadata;
+        before -> {
+          ShareStatePartitionMetadata remaining = before;
           for (Uuid topic : topics) {
             remaining = remaining.without(topic);
           }
@@ -271,61 +228,73 @@ public final class ShareGroup implements ModernGroup {
         out);
   }
 
-  /** Returns the group's description for ShareGroupDescribe. */
-  public DescribedShareGroup describe() {
-    return DescribedShareGroup.of(tables, stateAsString());
-  }
-
-  // ---- Group interface ----
+  // ---- ModernGroup ----
 
   @Override
-  public long heapBytes() {
-    return EMPTY_BYTES + writeQueue.fieldBytes();
+  public int epoch() {
+    return groupEpoch.get().epoch();
   }
 
   @Override
-  public long memberBytes() {
-    return writeQueue.rowBytes();
+  protected List<GroupTable<?>> tables() {
+    return tables;
   }
 
   @Override
-  public String id() {
-    return id;
+  protected void updateTargetAssignment(long nowMs) {
+    targetAssigner.update(nowMs);
   }
 
   @Override
-  public GroupKind kind() {
-    return GroupKind.SHARE;
+  protected String assignorName() {
+    return "simple";
   }
 
   @Override
-  public String protocolType() {
-    return "share";
+  protected int sessionTimeoutMs(ShareGroupMember member) {
+    return heartbeatConfig().sessionTimeoutMs();
+  }
+
+  @Override
+  protected void onMemberRemoved(String memberId, long nowMs) {
+    targetAssigner.onChange();
+  }
+
+  @Override
+  protected void onRollback() {
+    targetAssigner.onRollback();
+  }
+
+  @Override
+  protected void onIdle(long nowMs, CoordinatorResult out) {
+    stateSync.checkPendingDeletions(nowMs, out);
+  }
+
+  @Override
+  protected void onReplied(long nowMs, CoordinatorResult responses) {
+    stateSync.sendPendingRequests(nowMs, responses);
   }
 
   @Override
   public String stateAsString() {
-    return tables.members.isEmpty() ? "Empty" : "Stable";
+    return isEmpty() ? "Empty" : "Stable";
   }
 
-  @Override
-  public boolean isEmpty() {
-    return tables.members.isEmpty();
-  }
-
-  /**
+/**
    * Returns whether the group must not be deleted automatically. That is the case while a log write
    * is in flight or the group has share partition state. An empty group with such state stays until
    * an admin deletes it.
    */
   @Override
   public boolean hasPendingMembers() {
-    return !writeQueue.isIdle() || !tables.stateMetadata.get().isEmpty();
+    return !writeQueue.isIdle() || !stateMetadata.get().isEmpty();
   }
 
   @Override
   public Set<String> subscribedTopics() {
-    return tables.subscribedTopics();
+    Set<String> topics = new TreeSet<>();
+    members.rows().values().forEach(member -> topics.addAll(member.topics()));
+    return topics;
   }
 
   @Override
@@ -346,40 +315,8 @@ public final class ShareGroup implements ModernGroup {
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  // ---- persistence ----
-
-  @Override
-  public void load(short keyVersion, String name, @Nullable ByteBuf value) {
-    tables.load(keyVersion, name, value);
-  }
-
-  @Override
-  public void replace(List<CoordinatorRecord> tombstones) {
-    writeQueue.prependToNextWrite(tombstones);
-  }
-
-  @Override
-  public boolean hasRecords() {
-    return !tables.isEmpty();
-  }
-
-  @Override
-  public void onLoaded(long nowMs, CoordinatorResult out) {
-    tables
-        .members
-        .rows()
-        .keySet()
-        .forEach(
-            memberId ->
-                timeouts.renewSession(memberId, nowMs + heartbeatConfig().sessionTimeoutMs()));
-  }
-
-  @Override
-  public List<CoordinatorRecord> tombstones() {
-    return writeQueue.tombstones(tables.tombstones());
-  }
-
-  // ---- timers ----
+  
+// ---- timers ----
 
   @Override
   public long wakeAtMs() {
@@ -399,13 +336,13 @@ public final class ShareGroup implements ModernGroup {
   public void onTime(long nowMs, CoordinatorResult out) {
     List<String> expired = timeouts.pollExpired(nowMs);
     if (!expired.isEmpty() || nextStateSyncMs() <= nowMs) {
-      writeQueue.submit(new ShareGroupLeaveOperation(this, expired, null), nowMs, out);
+      expire(expired, nowMs, out);
     }
   }
 
   @Override
   public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
-    writeQueue.close(error, out);
+    super.close(error, nowMs, out);
     stateSync.completeDeletions(error, nowMs, out);
   }
 }

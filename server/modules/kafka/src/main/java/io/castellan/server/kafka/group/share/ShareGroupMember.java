@@ -11,5 +11,5 @@ import org.jspecify.annotations.Nullable;
  * @param clientHost the client address, such as "/10.0.0.7"
  * @param topics the subscribed topic names, sorted
  */
-record ShareGroupMember(
+public record ShareGroupMember(
     @Nullable String rack, String clientId, String clientHost, List<String> topics) {}

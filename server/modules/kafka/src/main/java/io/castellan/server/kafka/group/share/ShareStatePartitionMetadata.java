@@ -2,7 +2,6 @@ package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -55,11 +54,8 @@ record ShareStatePartitionMetadata(
 
   /** Returns all partitions of the given topics. */
   static Set<TopicIdPartition> partitions(Map<Uuid, TopicPartitions> topics) {
-    Set<TopicIdPartition> partitions = new HashSet<>();
-    topics.forEach(
-        (id, topic) ->
-            topic.partitions.forEach(number -> partitions.add(new TopicIdPartition(id, number))));
-    return partitions;
+    return TopicIdPartition.setOf(
+        topics.entrySet(), Map.Entry::getKey, topic -> topic.getValue().partitions);
   }
 
   private static boolean has(Map<Uuid, TopicPartitions> topics, Uuid topicId, int partition) {

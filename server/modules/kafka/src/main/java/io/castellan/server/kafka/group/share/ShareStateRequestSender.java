@@ -42,7 +42,7 @@ final class ShareStateRequestSender {
   }
 
   private ShareStatePartitionMetadata stateMetadata() {
-    return group.tables.stateMetadata.get();
+    return group.stateMetadata.get();
   }
 
   /** Returns the time at which {@link #sendPendingRequests} must next be called. */
@@ -68,7 +68,7 @@ final class ShareStateRequestSender {
             partition, stateMetadata.initialized().containsKey(partition.topicId()) ? 0L : -1L);
       }
       if (initStateEpoch == 0) {
-        initStateEpoch = group.tables.epoch.get().epoch();
+        initStateEpoch = group.epoch();
       }
       int stateEpoch = initStateEpoch;
       responses.respond(

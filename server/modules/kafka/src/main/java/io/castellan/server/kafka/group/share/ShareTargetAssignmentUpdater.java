@@ -3,8 +3,8 @@ package io.castellan.server.kafka.group.share;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.ModernGroup;
-import io.castellan.server.kafka.group.common.TargetAssignmentEpoch;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.group.common.TopicMetadataHash;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,27 +20,18 @@ import org.jspecify.annotations.Nullable;
  * initialization, and assigns the initialized ones. Owned by its group.
  */
 final class ShareTargetAssignmentUpdater {
-  private static final long FACTOR = 0x9E3779B97F4A7C15L;
-
   /** The heap of a partition in the state metadata and the assignments. */
   private static final int PARTITION_BYTES = 280;
 
-  private final ShareGroupPersistentState tables;
-  private final ModernGroup.ShardHandle shardHandle;
-  private final Supplier<ClusterImage> cluster;
+  private final ShareGroup group;
   private boolean changed;
   private @Nullable ClusterImage lastImage;
 
-  ShareTargetAssignmentUpdater(
-      ShareGroupPersistentState tables,
-      Supplier<ClusterImage> cluster,
-      ModernGroup.ShardHandle shardHandle) {
-    this.shardHandle = shardHandle;
-    this.tables = tables;
-    this.cluster = cluster;
+  ShareTargetAssignmentUpdater(ShareGroup group) {
+    this.group = group;
   }
 
-  /**
+/**
    * Notes that the group epoch must be bumped, after a change to the members, their subscriptions
    * or the initialized share partitions.
    */
@@ -59,33 +49,28 @@ final class ShareTargetAssignmentUpdater {
 
   /** Updates the group epoch and the target assignment. */
   void update(long nowMs) {
-    ClusterImage image = cluster.get();
-    // Metadata without any topic means that this broker has not received the cluster metadata yet,
-    // because at least __consumer_offsets must exist. Computing an assignment now would revoke all
-    // partitions.
-    boolean hasMetadata = !image.topics().isEmpty();
-    if (changed || (!image.equals(lastImage) && hasMetadata)) {
-      Set<String> topics = tables.subscribedTopics();
+    ClusterImage image = group.image();
+boolean hasMetadata = ModernGroup.hasMetadata(image);
+if (changed || (!image.equals(lastImage) && hasMetadata)) {
+      Set<String> topics = group.subscribedTopics();
       boolean initialized = initializeNewPartitions(topics, image);
-      GroupEpoch epoch = tables.epoch.get();
-      long hash = hasMetadata ? hash(topics, image) : epoch.topicsHash();
-      if (changed || (hash != epoch.topicsHash() && !tables.members.isEmpty())) {
-        tables.epoch.put(epoch.next(hash));
+      GroupEpoch epoch = group.groupEpoch.get();
+      long hash = hasMetadata ? TopicMetadataHash.ofShare(topics, image) : epoch.topicsHash();
+      if (changed || (hash != epoch.topicsHash() && !group.isEmpty())) {
+        group.groupEpoch.put(epoch.next(hash));
       }
       changed = false;
       // An empty group gets no heartbeats, and would keep an old image in memory.
       lastImage = initialized && !topics.isEmpty() ? image : null;
     }
-    if (hasMetadata
-        && tables.epoch.get().epoch() > tables.targetEpoch.get().epoch()
-        && !tables.members.isEmpty()) {
-      assign(image, nowMs);
+    if (hasMetadata && group.isAssignmentStale()) {
+assign(image, nowMs);
     }
   }
 
   /** Returns false if there was no room for the partitions, so that they must be tried again. */
   private boolean initializeNewPartitions(Set<String> topics, ClusterImage image) {
-    ShareStatePartitionMetadata stateMetadata = tables.stateMetadata.get();
+    ShareStatePartitionMetadata stateMetadata = group.stateMetadata.get();
     ShareStatePartitionMetadata after = stateMetadata;
     long newCount = 0;
     for (String name : topics) {
@@ -107,11 +92,11 @@ final class ShareTargetAssignmentUpdater {
                 topic.id(), new ShareStatePartitionMetadata.TopicPartitions(name, newPartitions));
       }
     }
-    if (newCount > 0 && !shardHandle.admitsMembers(newCount * PARTITION_BYTES)) {
+    if (newCount > 0 && !group.shardHandle.admitsMembers(newCount * PARTITION_BYTES)) {
       return false;
     }
     if (!after.equals(stateMetadata)) {
-      tables.stateMetadata.put(after);
+      group.stateMetadata.put(after);
     }
     return true;
   }
@@ -119,8 +104,8 @@ final class ShareTargetAssignmentUpdater {
   private void assign(ClusterImage image, long nowMs) {
     Map<String, Set<Uuid>> subscriptions = new HashMap<>();
     Set<TopicIdPartition> partitions = new HashSet<>();
-    ShareStatePartitionMetadata stateMetadata = tables.stateMetadata.get();
-    tables
+    ShareStatePartitionMetadata stateMetadata = group.stateMetadata.get();
+    group
         .members
         .rows()
         .forEach(
@@ -139,28 +124,6 @@ final class ShareTargetAssignmentUpdater {
               }
               subscriptions.put(memberId, topics);
             });
-    SimpleShareAssignor.computeAssignment(
-            subscriptions, tables.targetAssignments.rows(), partitions)
-        .forEach((memberId, target) -> tables.targetAssignments.put(memberId, Set.copyOf(target)));
-    tables.targetEpoch.put(new TargetAssignmentEpoch(tables.epoch.get().epoch(), nowMs));
-  }
-
-  /** Returns a hash of the topic ids and partition counts, used to detect metadata changes. */
-  private static long hash(Set<String> names, ClusterImage image) {
-    long hash = 1;
-    for (String name : names) {
-      TopicImage topic = image.topic(name);
-      if (topic != null) {
-        hash = mix(hash, topic.id().mostSignificantBits());
-        hash = mix(hash, topic.id().leastSignificantBits());
-        hash = mix(hash, topic.partitions().size());
-      }
-    }
-    return hash;
-  }
-
-  private static long mix(long hash, long value) {
-    long mixed = (hash ^ value) * FACTOR;
-    return mixed ^ (mixed >>> 32);
-  }
+    group.setTargetAssignment(SimpleShareAssignor.computeAssignment(subscriptions, group.targetAssignments.rows(), partitions), nowMs);
+}
 }

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.Objects;
@@ -27,7 +28,7 @@ final class ConfiguredStreamsTopologyCache {
   }
 
   /** Returns the topology resolved against the current cluster metadata. */
-  ConfiguredTopology get(Topology requested) throws StreamsGroupException {
+  ConfiguredTopology get(Topology requested) throws GroupException {
     ClusterImage image = cluster.get();
     ConfiguredTopology cached = configuredTopology;
     if (cached != null && Objects.equals(requested, topology) && image == lastImage) {
@@ -45,15 +46,8 @@ final class ConfiguredStreamsTopologyCache {
     return cached;
   }
 
-  /**
-   * Returns whether this broker has received the cluster's topic metadata. Metadata without any
-   * topic means that it has not, because at least {@code __consumer_offsets} must exist.
-   */
-  boolean hasMetadata() {
-    return !cluster.get().topics().isEmpty();
-  }
-
-  /**
+  
+/**
    * Returns the hash of the metadata of the topics that the streams topology uses, as of the last
    * time the topology was resolved.
    */

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.group.streams;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.CopartitionGroup;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TopicInfo;
+import io.castellan.server.kafka.group.common.GroupException;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -28,7 +29,7 @@ final class CopartitionedTopicsEnforcer {
    * Aligns the partition counts of a subtopology's copartition groups. Returns the error message if
    * they conflict, or null.
    */
-  @Nullable String enforce(Subtopology subtopology) throws StreamsGroupException {
+  @Nullable String enforce(Subtopology subtopology) throws GroupException {
     for (CopartitionGroup group : subtopology.copartitionGroups()) {
       SortedMap<String, Integer> sources = new TreeMap<>();
       for (short index : group.sourceTopics()) {
@@ -50,7 +51,7 @@ final class CopartitionedTopicsEnforcer {
     return null;
   }
 
-  private static <T> T topicAt(List<T> topics, short index) throws StreamsGroupException {
+  private static <T> T topicAt(List<T> topics, short index) throws GroupException {
     if (index < 0 || index >= topics.size()) {
       throw StreamsPartitionCountCalculator.invalidTopology(
           "Copartition group refers to topic index "

@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.group.streams;
 
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.MemberAssignment;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,168 +21,97 @@ import org.jspecify.annotations.Nullable;
 final class StreamsAssignmentReconciler {
   private final String memberId;
   private final String processId;
-  private final Map<TaskId, StreamsTaskRole> target;
-  private final int targetEpoch;
   private final StreamsTaskOwnerIndex owners;
+  private final int targetEpoch;
+  private final MemberAssignment<AssignedTask> current;
+  private final Map<AssignedTask, Integer> kept = new HashMap<>();
+  private final Map<AssignedTask, Integer> granted = new HashMap<>();
+  private final Map<AssignedTask, Integer> revoked = new HashMap<>();
 
-  private final SortedMap<TaskId, StreamsTaskRoleAndEpoch> kept = new TreeMap<>();
-  private final SortedMap<TaskId, StreamsTaskRoleAndEpoch> granted = new TreeMap<>();
-  private final SortedMap<TaskId, StreamsTaskRoleAndEpoch> revoked = new TreeMap<>();
+  /** The standby and warm-up tasks that {@link #granted} has as active tasks. */
+  private final Map<AssignedTask, Integer> promoted = new HashMap<>();
+
   private boolean hasUnreleasedTasks;
 
-  /**
-   * Creates a single-use reconciler that computes a member's next assignment.
-   *
-   * @param target the member's target assignment
-   * @param targetEpoch the epoch of the target assignment
-   * @param owners the current task owners of the whole group
-   */
-  StreamsAssignmentReconciler(
-      String memberId,
-      String processId,
-      Map<TaskId, StreamsTaskRole> target,
-      int targetEpoch,
-      StreamsTaskOwnerIndex owners) {
+  /** Creates a single-use reconciler. */
+  StreamsAssignmentReconciler(StreamsGroup group, String memberId, String processId) {
     this.memberId = memberId;
     this.processId = processId;
-    this.target = target;
-    this.targetEpoch = targetEpoch;
-    this.owners = owners;
+    this.owners = group.owners;
+    this.targetEpoch = group.assignmentEpoch();
+    this.current = group.current(memberId);
   }
 
   /**
    * Computes the member's next assignment.
    *
-   * @param current the current assignment
-   * @param owned the tasks that the member reports owning; null if not reported, which acknowledges
-   *     nothing
-   * @return the next assignment, or the current instance if the member cannot advance
+   * @param owned the tasks that the member reports owning; null if not reported
    */
-  StreamsMemberAssignment reconcile(
-      StreamsMemberAssignment current, @Nullable Map<TaskId, StreamsTaskRole> owned)
-      throws StreamsGroupException {
+  MemberAssignment<AssignedTask> reconcile(
+      Set<AssignedTask> target, @Nullable Set<AssignedTask> owned) throws GroupException {
+    if (current.mustRejoin(owned)) {
+      throw GroupException.fenced(
+          "The streams group member is in a unknown state. The member must abandon all its"
+              + " tasks and rejoin.");
+    }
     return switch (current.state()) {
       case STABLE ->
-          current.epoch() == targetEpoch
+          current.epoch() == targetEpoch ? current : next(target, owned, current.epoch());
+      case UNREVOKED ->
+          MemberAssignment.ownsAny(owned, current.pendingRevocation())
               ? current
-              : computeNextAssignment(current, current.epoch(), owned);
-      case UNREVOKED_TASKS ->
-          ownsAny(owned, current.pendingRevocation())
-              ? current
-              : computeNextAssignment(current, current.epoch() + 1, owned);
-      case UNRELEASED_TASKS -> computeNextAssignment(current, current.epoch(), owned);
-      case UNKNOWN -> {
-        if (owned == null || !owned.isEmpty()) {
-          throw StreamsGroupException.fenced(
-              "The streams group member is in a unknown state. The member must abandon all its"
-                  + " tasks and rejoin.");
-        }
-        yield computeNextAssignment(current, targetEpoch, owned);
-      }
+              : next(target, owned, current.epoch() + 1);
+      case UNRELEASED, UNKNOWN -> next(target, owned, current.epoch());
     };
   }
 
-  private StreamsMemberAssignment computeNextAssignment(
-      StreamsMemberAssignment current, int epoch, @Nullable Map<TaskId, StreamsTaskRole> owned) {
-    Set<TaskId> tasks = new TreeSet<>(current.assigned().keySet());
-    tasks.addAll(target.keySet());
-    for (TaskId task : tasks) {
-      reconcileTask(task, current.assigned().get(task), target.get(task));
-    }
-    if (ownsAny(owned, revoked)) {
+  private MemberAssignment<AssignedTask> next(
+      Set<AssignedTask> target, @Nullable Set<AssignedTask> owned, int epochWhileRevoking) {
+    Map<TaskId, AssignedTask> unmatched = new HashMap<>();
+    current.assigned().keySet().forEach(task -> unmatched.put(task.id(), task));
+    target.forEach(task -> reconcileTask(unmatched.remove(task.id()), task));
+    unmatched.values().forEach(task -> copy(task, revoked));
+    if (MemberAssignment.ownsAny(owned, revoked)) {
       // The member gets no new tasks until it has revoked the old ones. Until then, a standby task
       // that is due to become active stays a standby.
-      granted.forEach(
-          (task, assignment) -> {
-            StreamsTaskRoleAndEpoch before = current.assigned().get(task);
-            if (before != null && !revoked.containsKey(task)) {
-              kept.put(task, before);
-            }
-          });
-      return new StreamsMemberAssignment(
-          epoch,
-          previousEpoch(current, epoch),
-          StreamsMemberReconciliationState.UNREVOKED_TASKS,
-          kept,
-          revoked);
+      kept.putAll(promoted);
+      return current.revoking(epochWhileRevoking, kept, revoked);
     }
     kept.putAll(granted);
-    StreamsMemberReconciliationState state =
-        hasUnreleasedTasks
-            ? StreamsMemberReconciliationState.UNRELEASED_TASKS
-            : StreamsMemberReconciliationState.STABLE;
-    return new StreamsMemberAssignment(
-        targetEpoch, previousEpoch(current, targetEpoch), state, kept, new TreeMap<>());
+    return current.advancing(targetEpoch, kept, hasUnreleasedTasks);
   }
 
-  private void reconcileTask(
-      TaskId task,
-      @Nullable StreamsTaskRoleAndEpoch assigned,
-      @Nullable StreamsTaskRole targetRole) {
-    if (targetRole == null) {
-      if (assigned != null) {
-        revoked.put(task, assigned);
-      }
-    } else if (assigned != null && assigned.role() == targetRole) {
-      kept.put(task, assigned);
-    } else if (assigned != null && assigned.role() == StreamsTaskRole.ACTIVE) {
-      revoked.put(task, assigned);
-      if (targetRole == StreamsTaskRole.STANDBY && isFree(task, targetRole)) {
-        kept.put(
-            task,
-            // the task becomes a standby at once, because its state is already on this member
-            StreamsTaskRoleAndEpoch.nonActive(targetRole));
+  /** Decides on a task of the target assignment, which the member may hold in any role. */
+  private void reconcileTask(@Nullable AssignedTask held, AssignedTask wanted) {
+    if (wanted.equals(held)) {
+      copy(held, kept);
+      return;
+    }
+    boolean isFree = owners.isFree(wanted, memberId, processId);
+    if (held != null && held.isActive()) {
+      copy(held, revoked);
+      if (isFree && wanted.role() == StreamsTaskRole.STANDBY) {
+        // The task becomes a standby at once, because its state is already on this member.
+        kept.put(wanted, 0);
       } else {
         hasUnreleasedTasks = true;
       }
-    } else if (!isFree(task, targetRole)) {
+    } else if (!isFree) {
       hasUnreleasedTasks = true;
-      if (assigned != null) {
-        kept.put(task, assigned);
-      }
-    } else if (targetRole == StreamsTaskRole.ACTIVE) {
-      granted.put(task, new StreamsTaskRoleAndEpoch(targetRole, targetEpoch));
-    } else if (assigned != null) {
-      kept.put(
-          task,
-          StreamsTaskRoleAndEpoch.nonActive(
-              // A task can switch between standby and warm-up without being revoked first.
-              targetRole));
+      copy(held, kept);
+    } else if (wanted.isActive()) {
+      granted.put(wanted, targetEpoch);
+      copy(held, promoted);
     } else {
-      granted.put(task, StreamsTaskRoleAndEpoch.nonActive(targetRole));
+      // A task can switch between standby and warm-up without being revoked first.
+      (held == null ? granted : kept).put(wanted, 0);
     }
   }
 
-  private boolean isFree(TaskId task, StreamsTaskRole targetRole) {
-    for (StreamsTaskOwnerIndex.Owner owner : owners.of(task)) {
-      boolean isOtherMember = !owner.memberId().equals(memberId);
-      if (isOtherMember
-          && (owners.isOnProcess(owner, processId)
-              || (targetRole == StreamsTaskRole.ACTIVE
-                  && owner.role() == StreamsTaskRole.ACTIVE))) {
-        return false;
-      }
+  /** Copies a currently assigned task, if there is one, with its assignment epoch. */
+  private void copy(@Nullable AssignedTask held, Map<AssignedTask, Integer> to) {
+    if (held != null) {
+      to.put(held, current.assigned().get(held));
     }
-    return true;
-  }
-
-  /**
-   * Returns whether the member may still hold one of the tasks that it must revoke. This is true if
-   * its heartbeat still lists such a task in the same role (active, standby or warm-up), or does
-   * not list its owned tasks at all.
-   */
-  private static boolean ownsAny(
-      @Nullable Map<TaskId, StreamsTaskRole> owned,
-      SortedMap<TaskId, StreamsTaskRoleAndEpoch> tasks) {
-    if (tasks.isEmpty()) {
-      return false;
-    }
-    return owned == null
-        || tasks.entrySet().stream()
-            .anyMatch(task -> owned.get(task.getKey()) == task.getValue().role());
-  }
-
-  private static int previousEpoch(StreamsMemberAssignment current, int epoch) {
-    return epoch == current.epoch() ? current.previousEpoch() : current.epoch();
   }
 }

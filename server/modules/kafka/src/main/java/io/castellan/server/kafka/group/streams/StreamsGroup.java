@@ -1,21 +1,27 @@
 package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Metadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
-import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.GroupField;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupStateWriteQueue;
-import io.castellan.server.kafka.group.common.MemberExpiryOperation;
+import io.castellan.server.kafka.group.common.GroupTable;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.group.common.OffsetEpochValidator;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.netty.buffer.ByteBuf;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -25,14 +31,32 @@ import org.jspecify.annotations.Nullable;
  * A streams group (KIP-1071): the members of one Kafka Streams application, whose tasks the
  * coordinator assigns. Owned by its shard's lane.
  */
-public final class StreamsGroup implements ModernGroup {
-  /** The heap that a group without state holds, with its entry in the shard. */
+public final class StreamsGroup extends ModernGroup<MemberMetadata, AssignedTask> {
+  private static final int FIRST_EPOCH = 1;
   private static final int EMPTY_BYTES = 2600;
+  private static final Schema<MemberMetadata, AssignedTask> SCHEMA =
+      new Schema<>(
+          GroupKind.STREAMS,
+          FIRST_EPOCH,
+          EMPTY_BYTES,
+          StreamsGroupRecords.MEMBER,
+          StreamsGroupRecords.TARGET_EPOCH,
+          StreamsGroupRecords.TARGET,
+          StreamsGroupRecords.CURRENT);
+  private static final Metadata NEW_GROUP = new Metadata(FIRST_EPOCH, 0, -1, List.of(), -1, -1);
+  private static final Topology NO_TOPOLOGY = new Topology(0, List.of());
 
-  private static final String PROTOCOL_TYPE = "streams";
+  public final StreamsGroupTransientState transientState = new StreamsGroupTransientState();
 
-  private final GroupStateWriteQueue writeQueue;
-  private final StreamsGroupAssignmentManager manager;
+  final GroupField<Metadata> metadata = field(StreamsGroupRecords.METADATA, NEW_GROUP);
+  final GroupField<Topology> topology = field(StreamsGroupRecords.TOPOLOGY, NO_TOPOLOGY);
+  final StreamsTaskOwnerIndex owners = new StreamsTaskOwnerIndex(members);
+  final StreamsTargetAssigner assigner = new StreamsTargetAssigner(this);
+  final ConfiguredStreamsTopologyCache topologyCache;
+
+  private final Function<String, EffectiveStreamsGroupConfig> options;
+  private final List<GroupTable<?>> tables =
+      List.of(currentAssignments, targetAssignments, members, targetEpoch, topology, metadata);
 
   /**
    * Creates an empty group.
@@ -46,22 +70,9 @@ public final class StreamsGroup implements ModernGroup {
       ShardHandle shardHandle,
       Function<String, EffectiveStreamsGroupConfig> options,
       Supplier<ClusterImage> cluster) {
-    this.writeQueue =
-        new GroupStateWriteQueue(
-            this::updateTargetAssignment,
-            (nowMs, out) -> {
-              onWritten(nowMs);
-              shardHandle.rescheduleTimer();
-            });
-    this.manager = new StreamsGroupAssignmentManager(id, writeQueue, options, cluster, shardHandle);
-  }
-
-  private void onWritten(long nowMs) {
-    manager.timeouts.onWritten(nowMs);
-  }
-
-  private void updateTargetAssignment(long nowMs) {
-    manager.updateTargetAssignment(nowMs);
+    super(id, SCHEMA, cluster, shardHandle);
+    this.options = options;
+    this.topologyCache = new ConfiguredStreamsTopologyCache(cluster);
   }
 
   /** Handles a StreamsGroupHeartbeat request. Responds once its changes are committed. */
@@ -70,72 +81,128 @@ public final class StreamsGroup implements ModernGroup {
       Consumer<StreamsHeartbeatResult> callback,
       long nowMs,
       CoordinatorResult out) {
-    writeQueue.submit(
-        request.body().memberEpoch() < 0
-            ? new StreamsGroupLeaveOperation(manager, request, callback)
-            : new StreamsHeartbeatOperation(manager, request, callback),
+    submit(
+        new StreamsHeartbeatOperation(this, request),
+        StreamsHeartbeatResult::forError,
+        callback,
         nowMs,
         out);
   }
 
-  /** Returns the group's description for StreamsGroupDescribe. */
-  public DescribedStreamsGroup describe() {
-    return DescribedStreamsGroup.of(manager);
+  /** Returns the application's topology; null before the first member joins. */
+  public @Nullable Topology topology() {
+    return topology.isEmpty() ? null : topology.get();
   }
 
-  /** Returns the group's persistent state. */
-  StreamsGroupPersistentState tables() {
-    return manager.tables;
+  /** Returns the partition count of each internal topic; empty until the topology is ready. */
+  public Map<String, Integer> internalPartitionCounts() {
+    Map<String, Integer> counts = new TreeMap<>();
+    ConfiguredTopology configured = configuredTopology();
+    if (configured != null && configured.isReady()) {
+      configured
+          .subtopologies()
+          .forEach(subtopology -> counts.putAll(subtopology.internalPartitionCounts()));
+    }
+    return counts;
   }
 
-  // ---- Group interface ----
+  /**
+   * Returns null if the group has no topology, or it is invalid for the cluster's current topics.
+   */
+  @Nullable ConfiguredTopology configuredTopology() {
+    try {
+      return topology.isEmpty() ? null : topologyCache.get(topology.get());
+    } catch (GroupException topicsHaveChanged) {
+      return null;
+    }
+  }
+
+  EffectiveStreamsGroupConfig options() {
+    return options.apply(id());
+  }
+
+  // ---- ModernGroup ----
 
   @Override
+  public int epoch() {
+    return metadata.get().epoch();
+  }
+
+  @Override
+  protected List<GroupTable<?>> tables() {
+    return tables;
+  }
+
+  @Override
+  protected void updateTargetAssignment(long nowMs) {
+    assigner.update(nowMs);
+  }
+
+  @Override
+  protected String assignorName() {
+    return StickyTaskAssignor.NAME;
+  }
+
+  @Override
+  protected int sessionTimeoutMs(MemberMetadata member) {
+    return options().sessionTimeoutMs();
+  }
+
+  @Override
+  protected int rebalanceTimeoutMs(MemberMetadata member) {
+    return member.rebalanceTimeoutMs();
+  }
+
+  @Override
+  protected @Nullable String instanceId(MemberMetadata member) {
+    return member.instanceId();
+  }
+
+  @Override
+  protected void onMemberRemoved(String memberId, long nowMs) {
+    transientState.clearOffsets(memberId);
+    assigner.onMemberRemoved(nowMs);
+    if (isEmpty()) {
+      transientState.shutdownRequester = null;
+    }
+  }
+
+  @Override
+  protected void onRollback() {
+    assigner.onRollback();
+  }
+
+  @Override
+  protected void onAssignmentChanged(
+      String memberId,
+      @Nullable MemberAssignment<AssignedTask> before,
+      @Nullable MemberAssignment<AssignedTask> after) {
+    owners.onChange(memberId, before, after);
+  }
+
+  /** The topology counts with the members, because a heartbeat is admitted with both. */
+  @Override
   public long heapBytes() {
-    return EMPTY_BYTES + writeQueue.fieldBytes();
+    return super.heapBytes() - topology.heapBytes();
   }
 
   @Override
   public long memberBytes() {
-    return writeQueue.rowBytes() + manager.transientState.heapBytes();
-  }
-
-  @Override
-  public String id() {
-    return manager.id;
-  }
-
-  @Override
-  public GroupKind kind() {
-    return GroupKind.STREAMS;
-  }
-
-  @Override
-  public String protocolType() {
-    return PROTOCOL_TYPE;
+    return super.memberBytes() + topology.heapBytes() + transientState.heapBytes();
   }
 
   @Override
   public String stateAsString() {
-    return manager.stateAsString();
-  }
-
-  @Override
-  public boolean isEmpty() {
-    return manager.tables.members.isEmpty();
-  }
-
-  @Override
-  public boolean hasPendingMembers() {
-    return !writeQueue.isIdle();
+    boolean ready =
+        !topology.isEmpty() && topology.get().epoch() == metadata.get().validatedTopologyEpoch();
+    return ready || isEmpty() ? super.stateAsString() : "NotReady";
   }
 
   @Override
   public Set<String> subscribedTopics() {
     Set<String> topics = new HashSet<>();
-    Topology topology = manager.tables.topology();
-    if (topology != null && !isEmpty()) {
-      for (Subtopology subtopology : topology.subtopologies()) {
+    if (!isEmpty()) {
+      for (Subtopology subtopology : topology.get().subtopologies()) {
         topics.addAll(subtopology.sourceTopics());
         subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
       }
@@ -143,107 +210,41 @@ public final class StreamsGroup implements ModernGroup {
     return topics;
   }
 
-  /**
-   * Returns the rule for expiring the group's committed offsets. As for consumer groups, the
-   * retention period of an empty group starts when its last member left.
-   */
-  @Override
-  public OffsetRetention retention() {
-    if (isEmpty()) {
-      long emptySinceMs = manager.tables.targetEpoch.get().assignmentTimestamp();
-      return (topic, commitTimeMs) -> Math.max(emptySinceMs, commitTimeMs);
-    }
-    Set<String> inUse = subscribedTopics();
-    return (topic, commitTimeMs) -> inUse.contains(topic) ? -1 : commitTimeMs;
-  }
-
   @Override
   public OffsetCommitPartitionValidator validateOffsetCommit(
       OffsetCommitterIdentity committer, long nowMs) {
-    return new StreamsOffsetCommitValidator(manager).validate(committer);
+    return committer.generation() < 0 && committer.inTransaction() && committer.memberId().isEmpty()
+        ? OffsetCommitPartitionValidator.all(ErrorCode.NONE)
+        : OffsetEpochValidator.validateCommit(this, committer, false, this::activeTasksOf);
+  }
+
+  /** Returns the active tasks that read a partition. */
+  private List<AssignedTask> activeTasksOf(TopicPartition partition) {
+    ConfiguredTopology configured = configuredTopology();
+    if (configured == null) {
+      return List.of();
+    }
+    return configured.subtopologies().stream()
+        .filter(subtopology -> subtopology.inputTopics().contains(partition.topic()))
+        .map(reader -> new AssignedTask(reader.id(), partition.partition(), StreamsTaskRole.ACTIVE))
+        .toList();
   }
 
   @Override
   public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
-    if (memberId == null && memberEpoch < 0) {
-      return ErrorCode.NONE;
-    }
-    if (memberId == null || manager.tables.members.get(memberId) == null) {
-      return ErrorCode.UNKNOWN_MEMBER_ID;
-    }
-    return manager.tables.currentAssignmentOf(memberId).epoch() == memberEpoch
-        ? ErrorCode.NONE
-        : ErrorCode.STALE_MEMBER_EPOCH;
+    return OffsetEpochValidator.validateFetch(this, memberId, memberEpoch, false);
   }
-
-  // ---- persistence ----
-
-  @Override
-  public void load(short keyVersion, String name, @Nullable ByteBuf value) {
-    manager.tables.load(keyVersion, name, value);
-  }
-
-  @Override
-  public void replace(List<CoordinatorRecord> tombstones) {
-    writeQueue.prependToNextWrite(tombstones);
-  }
-
-  @Override
-  public boolean hasRecords() {
-    return !manager.tables.isEmpty();
-  }
-
-  @Override
-  public void onLoaded(long nowMs, CoordinatorResult out) {
-    manager
-        .tables
-        .members
-        .rows()
-        .forEach(
-            (memberId, member) -> {
-              manager.timeouts.renewSession(memberId, nowMs + manager.options().sessionTimeoutMs());
-              manager.timeouts.onReconciled(
-                  memberId,
-                  null,
-                  manager.tables.currentAssignmentOf(memberId),
-                  nowMs + member.rebalanceTimeoutMs());
-            });
-  }
-
-  @Override
-  public List<CoordinatorRecord> tombstones() {
-    return writeQueue.tombstones(manager.tables.tombstones());
-  }
-
-  // ---- timers ----
 
   @Override
   public long wakeAtMs() {
-    long wakeAtMs = manager.timeouts.wakeAtMs();
-    return manager.transientState.initialDelayEndMs > 0
-        ? Math.min(wakeAtMs, manager.transientState.initialDelayEndMs)
-        : wakeAtMs;
+    return Math.min(timeouts.wakeAtMs(), assigner.wakeAtMs());
   }
 
   @Override
   public void onTime(long nowMs, CoordinatorResult out) {
-    List<String> expired = manager.timeouts.pollExpired(nowMs);
-    boolean initialDelayEnded =
-        manager.transientState.initialDelayEndMs > 0 && !manager.isInInitialDelay(nowMs);
-    if (initialDelayEnded) {
-      manager.transientState.initialDelayEndMs = 0;
+    List<String> expired = timeouts.pollExpired(nowMs);
+    if (assigner.endInitialDelay(nowMs) || !expired.isEmpty()) {
+      expire(expired, nowMs, out);
     }
-    if (initialDelayEnded || !expired.isEmpty()) {
-      writeQueue.submit(
-          new MemberExpiryOperation(
-              manager.timeouts, expired, manager::removeMember, manager::onRollback),
-          nowMs,
-          out);
-    }
-  }
-
-  @Override
-  public void close(ErrorCode error, long nowMs, CoordinatorResult out) {
-    writeQueue.close(error, out);
   }
 }

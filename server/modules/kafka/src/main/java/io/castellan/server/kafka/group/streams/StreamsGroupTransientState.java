@@ -11,15 +11,7 @@ import org.jspecify.annotations.Nullable;
  * The in-memory state of a streams group that is never written to the log. A new coordinator
  * rebuilds it from heartbeats. Member timeouts are tracked separately. Owned by its group.
  */
-final class StreamsGroupTransientState {
-  /** The end of the initial rebalance delay; 0 if it is not running. */
-  long initialDelayEndMs;
-
-  /**
-   * The earliest time of the next task assignment. It is not derived from the stored assignment
-   * timestamp, which may come from a broker whose clock is hours ahead.
-   */
-  long nextAssignmentMs;
+public final class StreamsGroupTransientState {
 
   /**
    * Incremented whenever the partitions served by the members' interactive query endpoints may have
@@ -40,12 +32,12 @@ final class StreamsGroupTransientState {
   }
 
   /** Returns the task offsets that the member last reported. */
-  Map<TaskId, Long> offsetsOf(String memberId) {
+  public Map<TaskId, Long> offsetsOf(String memberId) {
     return offsets.getOrDefault(memberId, Map.of());
   }
 
   /** Returns the changelog end offsets that the member last reported. */
-  Map<TaskId, Long> endOffsetsOf(String memberId) {
+  public Map<TaskId, Long> endOffsetsOf(String memberId) {
     return endOffsets.getOrDefault(memberId, Map.of());
   }
 

@@ -1,105 +1,144 @@
 package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskOffset;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.heap.HeapSize;
-import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.group.common.Group;
-import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.MemberAssignment;
+import io.castellan.server.kafka.group.common.ModernGroup;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handles a join or regular heartbeat of a streams group member. It first updates the member, which
+ * Handles a heartbeat of a streams group member. It leaves the group, or updates the member, which
  * may bump the group epoch. Once the group's target assignment has been updated, it reconciles the
  * member with that assignment.
  */
-final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
-  private final StreamsGroupAssignmentManager group;
+final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeartbeatResult> {
+  private final StreamsGroup group;
   private final StreamsHeartbeatRequest request;
-  private final Consumer<StreamsHeartbeatResult> callback;
-  private final @Nullable Map<TaskId, StreamsTaskRole> owned;
-  private @Nullable StreamsGroupException rejection;
-  private boolean endpointChanged;
+  private final Request body;
+  private final String memberId;
+  private final @Nullable Set<AssignedTask> owned;
 
-  StreamsHeartbeatOperation(
-      StreamsGroupAssignmentManager group,
-      StreamsHeartbeatRequest request,
-      Consumer<StreamsHeartbeatResult> callback) {
+  StreamsHeartbeatOperation(StreamsGroup group, StreamsHeartbeatRequest request) {
     this.group = group;
     this.request = request;
-    this.callback = callback;
+    this.body = request.body();
+    this.memberId = body.memberId();
     this.owned = request.ownedTasks();
   }
 
   @Override
-  public void apply(long nowMs) {
-    try {
-      EffectiveStreamsGroupConfig options = group.options();
-      StreamsMemberValidator.ValidatedMember validatedMember =
-          group.memberValidator.validate(
-              request.memberId(),
-              request.body().instanceId(),
-              request.body().memberEpoch(),
-              owned,
-              options.maxSize());
-      Topology topology = topology();
-      ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
-      validateOwnedTasks(configuredTopology);
-      validateTaskOffsets(request.body().taskOffsets());
-      validateTaskOffsets(request.body().taskEndOffsets());
-      checkRoom(validatedMember, topology);
-      // Validation is complete; the state changes start here.
-      if (group.tables.members.isEmpty() && options.initialRebalanceDelayMs() > 0) {
-        group.transientState.initialDelayEndMs = nowMs + options.initialRebalanceDelayMs();
+  public ModernGroup.Reply<StreamsHeartbeatResult> apply(long nowMs) throws GroupException {
+    if (body.memberEpoch() < 0) {
+      validateIdentity();
+      noteShutdownRequest();
+      group.leave(memberId, body.memberEpoch(), nowMs);
+      return () -> StreamsHeartbeatResult.left(memberId, body.memberEpoch());
+    }
+    EffectiveStreamsGroupConfig options = group.options();
+    // This differs from the member id if a static member rejoins with a new one.
+    String oldId = Objects.requireNonNullElse(group.staticMemberId(body.instanceId()), memberId);
+    if (request.isJoin()) {
+      validateJoin(oldId, options.maxSize());
+    } else {
+      validateIdentity();
+      validateEpoch();
+    }
+    Topology topology = topology();
+    ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
+    validateOwnedTasks(configuredTopology);
+    validateTaskOffsets(body.taskOffsets());
+    validateTaskOffsets(body.taskEndOffsets());
+    MemberMetadata before = group.members.get(oldId);
+    MemberMetadata after = request.member(before);
+    group.checkRoom(
+        group.members.growth(oldId, memberId, after)
+            + group.transientState.growth(memberId, body.taskOffsets(), body.taskEndOffsets())
+            + (group.topology.isEmpty() ? HeapSize.of(topology) : 0));
+
+    // Validation is complete; the state changes start here.
+    if (group.isEmpty() && options.initialRebalanceDelayMs() > 0) {
+      group.assigner.startInitialDelay(nowMs + options.initialRebalanceDelayMs());
+    }
+    if (!oldId.equals(memberId)) {
+      replaceStaticMember(oldId);
+    }
+    group.members.put(memberId, after);
+    if (request.isJoin() && group.current(memberId).hasLeftTemporarily()) {
+      resumeAssignmentOf(memberId);
+    }
+    group.topology.put(topology);
+    group.assigner.maybeBumpGroupEpoch(configuredTopology, options, requiresReassignment(before, after));
+    group.transientState.setOffsets(memberId, body.taskOffsets(), body.taskEndOffsets());
+    noteShutdownRequest();
+    group.renewSession(memberId, nowMs);
+    boolean endpointChanged = before == null || !Objects.equals(before.userEndpoint(), after.userEndpoint());
+    return () -> reconcile(endpointChanged, nowMs);
+  }
+
+  /**
+   * Validates a join request. An existing member may join again after it was fenced or its join
+   * response was lost. Such a member has stopped running its tasks, but the coordinator keeps its
+   * assignment (KAFKA-19233).
+   */
+  private void validateJoin(String oldId, int maxSize) throws GroupException {
+    String instanceId = body.instanceId();
+    if (instanceId != null && !oldId.equals(memberId)) {
+      if (!group.current(oldId).hasLeftTemporarily()) {
+        throw GroupException.unreleasedInstance(memberId, instanceId, oldId);
       }
-      boolean reassign = updateMember(validatedMember);
-      group.tables.putTopology(topology);
-      group.maybeBumpGroupEpoch(configuredTopology, options, reassign);
-      group.transientState.setOffsets(
-          request.memberId(), request.body().taskOffsets(), request.body().taskEndOffsets());
-      if (request.body().shutdownApplication() && group.transientState.shutdownRequester == null) {
-        group.transientState.shutdownRequester = request.memberId();
-      }
-      group.timeouts.renewSession(request.memberId(), nowMs + options.sessionTimeoutMs());
-    } catch (StreamsGroupException e) {
-      rejection = e;
+    } else if (!group.hasMember(memberId)) {
+      group.checkSize(maxSize);
     }
   }
 
-  private void checkRoom(StreamsMemberValidator.ValidatedMember member, Topology topology)
-      throws StreamsGroupException {
-    String replacedId = Objects.requireNonNullElse(member.replacedMemberId(), member.memberId());
-    long growth =
-        group.tables.members.growth(
-                replacedId, member.memberId(), request.member(group.tables.members.get(replacedId)))
-            + group.transientState.growth(
-                request.memberId(), request.body().taskOffsets(), request.body().taskEndOffsets());
-    if (group.tables.topology() == null) {
-      growth += HeapSize.of(topology);
+  private void validateIdentity() throws GroupException {
+    String instanceId = body.instanceId();
+    String currentMemberId = instanceId == null ? memberId : group.staticMemberId(instanceId);
+    if (currentMemberId == null) {
+      throw new GroupException(
+          ErrorCode.UNKNOWN_MEMBER_ID, "Instance id " + instanceId + " is unknown.");
     }
-    if (growth > 0 && !group.shardHandle.admitsMembers(growth)) {
-      throw new StreamsGroupException(ErrorCode.GROUP_MAX_SIZE_REACHED, Group.NO_ROOM);
+    if (!currentMemberId.equals(memberId)) {
+      throw new GroupException(
+          ErrorCode.FENCED_INSTANCE_ID,
+          String.format(
+              "Static member %s with instance id %s was fenced by member %s.",
+              memberId, instanceId, currentMemberId));
+    }
+    if (!group.hasMember(memberId)) {
+      throw unknownMember();
     }
   }
 
-  /** Returns the group's topology, or the request's topology if the group has none yet. */
-  private Topology topology() throws StreamsGroupException {
-    Topology existing = group.tables.topology();
+  private GroupException unknownMember() {
+    return new GroupException(ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of group " + group.id() + ".");
+  }
+
+  private void validateEpoch() throws GroupException {
+    MemberAssignment<AssignedTask> current = group.current(memberId);
+    if (!current.acceptsEpoch(body.memberEpoch(), owned)) {
+      throw GroupException.wrongEpoch(group.kind(), body.memberEpoch(), current.epoch());
+    }
+  }
+
+/** Returns the group's topology, or the request's topology if the group has none yet. */
+  private Topology topology() throws GroupException {
+    Topology existing = group.topology();
     Topology requested = request.topology();
     if (requested == null) {
       if (existing == null && !request.isJoin()) {
         // The topology record was lost or corrupt. Fencing makes the member rejoin and send the
         // topology again.
-        throw new StreamsGroupException(
-            ErrorCode.FENCED_MEMBER_EPOCH,
+        throw GroupException.fenced(
             "The group coordinator has lost the topology. The member must rejoin with its"
                 + " topology.");
       }
@@ -113,27 +152,27 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
       return requested;
     }
     if (requested.epoch() >= existing.epoch() && !requested.equals(existing)) {
-      throw new StreamsGroupException(
+      throw new GroupException(
           ErrorCode.INVALID_REQUEST, "Topology updates are not supported yet.");
     }
     return existing;
   }
 
   private void validateOwnedTasks(ConfiguredTopology configuredTopology)
-      throws StreamsGroupException {
+      throws GroupException {
     if (!configuredTopology.isReady() || owned == null) {
       return;
     }
-    for (TaskId task : owned.keySet()) {
+    for (AssignedTask task : owned) {
       ConfiguredTopology.ConfiguredSubtopology subtopology =
           configuredTopology.subtopology(task.subtopology());
       if (subtopology == null) {
-        throw new StreamsGroupException(
+        throw new GroupException(
             ErrorCode.INVALID_REQUEST,
             "Subtopology " + task.subtopology() + " does not exist in the topology.");
       }
       if (task.partition() < 0 || task.partition() >= subtopology.taskCount()) {
-        throw new StreamsGroupException(
+        throw new GroupException(
             ErrorCode.INVALID_REQUEST,
             String.format(
                 "Task %d for subtopology %s is invalid. Number of tasks for this subtopology: %d",
@@ -143,11 +182,11 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
   }
 
   private static void validateTaskOffsets(@Nullable List<TaskOffset> offsets)
-      throws StreamsGroupException {
+      throws GroupException {
     Set<TaskId> seen = new HashSet<>();
     for (TaskOffset offset : offsets == null ? List.<TaskOffset>of() : offsets) {
       if (!seen.add(new TaskId(offset.subtopologyId(), offset.partition()))) {
-        throw new StreamsGroupException(
+        throw new GroupException(
             ErrorCode.INVALID_REQUEST,
             String.format(
                 "Task offsets contain a duplicate entry for subtopology %s and partition %d.",
@@ -156,35 +195,34 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
     }
   }
 
-  /** Stores the member's metadata and returns whether the change requires a new task assignment. */
-  private boolean updateMember(StreamsMemberValidator.ValidatedMember validatedMember) {
-    String memberId = validatedMember.memberId();
-    String oldMemberId = validatedMember.replacedMemberId();
-    if (oldMemberId != null) {
-      group.replaceStaticMember(oldMemberId, memberId);
+  private void noteShutdownRequest() {
+    if (body.shutdownApplication() && group.transientState.shutdownRequester == null) {
+      group.transientState.shutdownRequester = memberId;
     }
-    MemberMetadata before = group.tables.members.get(oldMemberId == null ? memberId : oldMemberId);
-    MemberMetadata updated = request.member(before);
-    if (oldMemberId != null) {
-      group.tables.members.remove(oldMemberId);
-    }
-    group.tables.members.put(memberId, updated);
-    endpointChanged =
-        before == null || !Objects.equals(before.userEndpoint(), updated.userEndpoint());
-    if (request.isJoin()
-        && group.tables.currentAssignmentOf(memberId).epoch()
-            == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
-      group.tables.currentAssignments.put(
-          memberId,
-          group
-              .tables
-              .currentAssignmentOf(memberId)
-              .withEpochs(0, StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH));
-    }
-    return requiresReassignment(before, updated);
   }
 
-  private static boolean requiresReassignment(
+  /** Moves a static member's current and target assignment to its new member id. */
+  private void replaceStaticMember(String oldId) {
+    resumeAssignmentOf(oldId);
+    group.targetAssignments.put(memberId, group.target(oldId));
+    group.currentAssignments.remove(oldId);
+    group.targetAssignments.remove(oldId);
+    group.members.remove(oldId);
+    // Do not cancel the session timeout of the old member id: if the log write fails, the rollback
+    // restores that member, and it must still expire.
+    group.timeouts.cancelRebalanceTimeout(oldId);
+    group.transientState.clearOffsets(oldId);
+  }
+
+  /** Gives the joining member the tasks that were kept for it when it left temporarily. */
+  private void resumeAssignmentOf(String oldId) {
+    MemberAssignment<AssignedTask> kept = group.current(oldId);
+    group.currentAssignments.put(
+        memberId,
+        new MemberAssignment<>(MemberAssignment.JOIN_EPOCH, kept.epoch(), kept.state(), kept.assigned(), kept.pendingRevocation()));
+  }
+
+private static boolean requiresReassignment(
       @Nullable MemberMetadata before, MemberMetadata updated) {
     if (before == null || updated.instanceId() == null) {
       return !updated.equals(before);
@@ -196,47 +234,23 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
         || !before.processId().equals(updated.processId());
   }
 
-  @Override
-  public void respond(long nowMs, CoordinatorResult responses) {
-    if (rejection == null) {
-      try {
-        responses.respond(callback, reconcile(nowMs));
-        return;
-      } catch (StreamsGroupException e) {
-        rejection = e;
-      }
-    }
-    responses.respond(
-        callback, StreamsHeartbeatResult.forError(rejection.code(), rejection.errorMessage()));
-  }
-
-  private StreamsHeartbeatResult reconcile(long nowMs) throws StreamsGroupException {
-    String memberId = request.memberId();
-    MemberMetadata member = group.tables.members.get(memberId);
-    StreamsMemberAssignment before = group.tables.currentAssignmentOf(memberId);
-    if (member == null || before.epoch() == StreamsMemberValidator.LEAVE_STATIC_MEMBER_EPOCH) {
+  private StreamsHeartbeatResult reconcile(boolean endpointChanged, long nowMs) throws GroupException {
+    MemberMetadata member = group.members.get(memberId);
+    MemberAssignment<AssignedTask> before = group.current(memberId);
+    if (member == null || before.hasLeftTemporarily()) {
       // The member was removed by another operation that is batched into the same log write as this
       // heartbeat.
-      throw new StreamsGroupException(
-          ErrorCode.UNKNOWN_MEMBER_ID,
-          "Member " + memberId + " is not a member of group " + group.id + ".");
+      throw unknownMember();
     }
-    boolean inInitialDelay = group.isInInitialDelay(nowMs);
-    StreamsMemberAssignment after =
-        new StreamsAssignmentReconciler(
-                memberId,
-                member.processId(),
-                inInitialDelay ? Map.of() : group.tables.targetOf(memberId),
-                group.tables.targetEpoch.get().assignmentEpoch(),
-                group.tables.owners)
-            .reconcile(before, owned);
-    group.tables.currentAssignments.put(memberId, after);
+    Set<AssignedTask> target = group.assigner.isInInitialDelay(nowMs) ? Set.of() : group.target(memberId);
+    MemberAssignment<AssignedTask> after = new StreamsAssignmentReconciler(group, memberId, member.processId()).reconcile(target, owned);
+group.currentAssignments.put(memberId, after);
     group.timeouts.onReconciled(memberId, before, after, nowMs + member.rebalanceTimeoutMs());
     // Include the task assignment in the response if the member is joining, if the assignment
     // changed, or if the member missed the last response. A member epoch that differs from the
     // stored one shows a missed response.
     boolean sendTasks =
-        request.body().memberEpoch() != before.epoch()
+        body.memberEpoch() != before.epoch()
             || request.isJoin()
             || !after.assigned().equals(before.assigned());
     if (member.userEndpoint() != null && (endpointChanged || sendTasks)) {
@@ -246,9 +260,5 @@ final class StreamsHeartbeatOperation implements GroupCoordinatorOperation {
         .build(sendTasks, nowMs);
   }
 
-  @Override
-  public void reject(ErrorCode error, CoordinatorResult out) {
-    group.onRollback();
-    out.respond(callback, StreamsHeartbeatResult.forError(error, ""));
-  }
+  
 }

@@ -9,9 +9,9 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TopicInfo;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,29 +28,20 @@ public record StreamsHeartbeatRequest(
   }
 
   boolean isJoin() {
-    return body.memberEpoch() == StreamsMemberValidator.JOIN_EPOCH;
+    return body.memberEpoch() == MemberAssignment.JOIN_EPOCH;
   }
 
   /** Returns the tasks that the member reports owning; null if they are not reported. */
-  @Nullable Map<TaskId, StreamsTaskRole> ownedTasks() {
+  @Nullable Set<AssignedTask> ownedTasks() {
     if (body.activeTasks() == null || body.standbyTasks() == null || body.warmupTasks() == null) {
       return null;
     }
-    Map<TaskId, StreamsTaskRole> owned = new TreeMap<>();
-    read(body.warmupTasks(), StreamsTaskRole.WARMUP, owned);
-    read(body.standbyTasks(), StreamsTaskRole.STANDBY, owned);
-    read(body.activeTasks(), StreamsTaskRole.ACTIVE, owned);
-    return owned;
-  }
-
-  private static void read(
-      List<Request.TaskIds> ids, StreamsTaskRole role, Map<TaskId, StreamsTaskRole> owned) {
-    for (Request.TaskIds subtopology : ids) {
-      subtopology
-          .partitions()
-          .forEach(
-              partition -> owned.put(new TaskId(subtopology.subtopologyId(), partition), role));
-    }
+    return AssignedTask.parse(
+        body.activeTasks(),
+        body.standbyTasks(),
+        body.warmupTasks(),
+        Request.TaskIds::subtopologyId,
+        Request.TaskIds::partitions);
   }
 
   /** Merges the request into the member's metadata. Omitted fields keep their values. */

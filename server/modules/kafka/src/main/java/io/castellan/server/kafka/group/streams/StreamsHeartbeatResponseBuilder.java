@@ -2,53 +2,41 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.Endpoint;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.KeyValue;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a StreamsGroupHeartbeat response with the member's tasks, the group's statuses and the
  * endpoint information.
  */
-final class StreamsHeartbeatResponseBuilder {
+record StreamsHeartbeatResponseBuilder(StreamsGroup group, StreamsHeartbeatRequest request, MemberMetadata member, MemberAssignment<AssignedTask> assignment) {
   /**
    * The first request version that supports {@link StreamsGroupStatus.Code#MISSING_CLIENT_TAGS}.
    */
   private static final int MIN_VERSION_FOR_MISSING_TAGS = 1;
 
-  private final StreamsGroupAssignmentManager group;
-  private final StreamsHeartbeatRequest request;
-  private final MemberMetadata member;
-  private final StreamsMemberAssignment assignment;
-
-  StreamsHeartbeatResponseBuilder(
-      StreamsGroupAssignmentManager group,
-      StreamsHeartbeatRequest request,
-      MemberMetadata member,
-      StreamsMemberAssignment assignment) {
-    this.group = group;
-    this.request = request;
-    this.member = member;
-    this.assignment = assignment;
-  }
-
-  /**
+  
+/**
    * Builds the response.
    *
    * @param sendTasks whether to include the assignment; otherwise the member keeps its previous one
    */
-  StreamsHeartbeatResult build(boolean sendTasks, long nowMs) throws StreamsGroupException {
-    Topology topology = group.tables.topology();
-    if (topology == null) {
-      throw new IllegalStateException(
-          "Streams group has a member but no topology: " + request.memberId());
-    }
-    ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
+  StreamsHeartbeatResult build(boolean sendTasks, long nowMs) throws GroupException {
+    Topology topology = group.topology.get();
+ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
     EffectiveStreamsGroupConfig options = group.options();
     int endpointEpoch = group.transientState.endpointEpoch;
     Response response =
@@ -75,23 +63,56 @@ final class StreamsHeartbeatResponseBuilder {
             endpointEpoch,
             endpointEpoch == request.body().endpointInformationEpoch()
                 ? null
-                : new StreamsEndpointToPartitionsBuilder(
-                        group.tables, group.topologyCache, configuredTopology)
-                    .build(request.memberId()));
-    return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate());
+                : endpoints(configuredTopology));
+return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate());
   }
 
   private List<Response.TaskIds> tasks(StreamsTaskRole role) {
-    Map<TaskId, StreamsTaskRole> roles = new TreeMap<>();
-    assignment.assigned().forEach((task, assigned) -> roles.put(task, assigned.role()));
-    List<Response.TaskIds> ids = new ArrayList<>();
-    StreamsGroupRecordSerde.partitions(roles, role)
-        .forEach(
-            (subtopology, partitions) -> ids.add(new Response.TaskIds(subtopology, partitions)));
-    return ids;
+    return AssignedTask.bySubtopology(assignment.assigned().keySet(), role, Response.TaskIds::new);
   }
 
-  private List<StreamsGroupStatus> statuses(
+  /**
+   * Returns the interactive query endpoint and the partitions of each member that has an endpoint.
+   * The list is sorted by member id, except that the requesting member comes last.
+   */
+  private List<Response.EndpointToPartitions> endpoints(ConfiguredTopology topology) {
+    Map<String, MemberMetadata> members = new LinkedHashMap<>(new TreeMap<>(group.members.rows()));
+    members.remove(request.memberId());
+    members.put(request.memberId(), member);
+    List<Response.EndpointToPartitions> all = new ArrayList<>();
+    members.forEach(
+        (memberId, metadata) -> {
+          Endpoint endpoint = metadata.userEndpoint();
+          if (endpoint != null) {
+            Set<AssignedTask> tasks = new TreeSet<>(group.current(memberId).assigned().keySet());
+            all.add(
+                new Response.EndpointToPartitions(
+                    new Response.Endpoint(endpoint.host(), endpoint.port()),
+                    partitions(topology, tasks, true),
+                    partitions(topology, tasks, false)));
+          }
+        });
+    return all;
+  }
+
+  private List<Response.TopicPartition> partitions(ConfiguredTopology topology, Set<AssignedTask> tasks, boolean active) {
+    SortedMap<String, List<Integer>> byTopic = new TreeMap<>();
+    for (AssignedTask task : tasks) {
+      ConfiguredTopology.ConfiguredSubtopology subtopology = topology.subtopology(task.subtopology());
+      if (subtopology != null && task.isActive() == active) {
+        for (String topic : subtopology.inputTopics()) {
+          // Task N reads partition N of each input topic, but a topic with few partitions may not
+          // have a partition N.
+          if (task.partition() < group.topologyCache.partitionCount(topic)) {
+            byTopic.computeIfAbsent(topic, name -> new ArrayList<>()).add(task.partition());
+          }
+        }
+      }
+    }
+    return byTopic.entrySet().stream().map(topic -> new Response.TopicPartition(topic.getKey(), topic.getValue())).toList();
+  }
+
+private List<StreamsGroupStatus> statuses(
       Topology topology,
       ConfiguredTopology configuredTopology,
       EffectiveStreamsGroupConfig options,
@@ -109,7 +130,7 @@ final class StreamsHeartbeatResponseBuilder {
       statuses.add(
           new StreamsGroupStatus(
               StreamsGroupStatus.Code.ASSIGNMENT_DELAYED,
-              group.isInInitialDelay(nowMs)
+              group.assigner.isInInitialDelay(nowMs)
                   ? "Assignment delayed due to the configured initial rebalance delay."
                   : "Assignment delayed due to the configured assignment interval."));
     }

@@ -2,7 +2,9 @@ package io.castellan.server.kafka.group.streams;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
+import io.castellan.server.kafka.group.common.GroupException;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The result of a StreamsGroupHeartbeat request.
@@ -14,20 +16,33 @@ public record StreamsHeartbeatResult(
     StreamsGroupHeartbeat.Response response,
     List<ConfiguredTopology.InternalTopic> topicsToCreate) {
 
-  /** Returns an error result. */
-  public static StreamsHeartbeatResult forError(ErrorCode error, String message) {
+  public static StreamsHeartbeatResult forError(GroupException error) {
+    return withoutTasks(error.code(), error.getMessage(), "", 0, null);
+  }
+
+  /** Returns the result for a member that has left the group. */
+  static StreamsHeartbeatResult left(String memberId, int epoch) {
+    return withoutTasks(ErrorCode.NONE, null, memberId, epoch, List.of());
+  }
+
+  private static StreamsHeartbeatResult withoutTasks(
+      ErrorCode error,
+      @Nullable String message,
+      String memberId,
+      int epoch,
+      @Nullable List<StreamsGroupHeartbeat.Response.Status> statuses) {
     return new StreamsHeartbeatResult(
         new StreamsGroupHeartbeat.Response(
             0,
             error.code(),
-            message.isEmpty() ? null : message,
-            "",
-            0,
+            message,
+            memberId,
+            epoch,
             0,
             0,
             0,
             -1,
-            null,
+            statuses,
             null,
             null,
             null,

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.group.streams;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TopicInfo;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.streams.ConfiguredTopology.InternalTopic;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -46,11 +47,11 @@ final class StreamsInternalTopicPlanner {
    *
    * @param existingPartitionCount returns a topic's partition count in the cluster; 0 if it does
    *     not exist
-   * @throws StreamsGroupException if the topology is invalid regardless of which topics exist
+   * @throws GroupException if the topology is invalid regardless of which topics exist
    */
   static ConfiguredTopology configure(
       Topology topology, ToIntFunction<String> existingPartitionCount)
-      throws StreamsGroupException {
+      throws GroupException {
     List<Subtopology> sorted = new ArrayList<>(topology.subtopologies());
     sorted.sort((a, b) -> a.subtopologyId().compareTo(b.subtopologyId()));
     StreamsInternalTopicPlanner resolver =
@@ -65,7 +66,7 @@ final class StreamsInternalTopicPlanner {
    * Returns the group status to report if source topics are missing or incorrectly copartitioned,
    * or null if the source topics are valid. Only the user can fix these problems.
    */
-  private @Nullable StreamsGroupStatus validateSourceTopics() throws StreamsGroupException {
+  private @Nullable StreamsGroupStatus validateSourceTopics() throws GroupException {
     Set<String> missing = new TreeSet<>();
     subtopologies.forEach(subtopology -> missing.addAll(subtopology.sourceTopics()));
     missing.removeIf(topic -> existingPartitionCount.applyAsInt(topic) > 0);
@@ -86,7 +87,7 @@ final class StreamsInternalTopicPlanner {
     return null;
   }
 
-  private ConfiguredTopology configure() throws StreamsGroupException {
+  private ConfiguredTopology configure() throws GroupException {
     List<ConfiguredTopology.ConfiguredSubtopology> configured = new ArrayList<>();
     for (Subtopology subtopology : subtopologies) {
       configured.add(configure(subtopology));
@@ -111,7 +112,7 @@ final class StreamsInternalTopicPlanner {
   }
 
   private ConfiguredTopology.ConfiguredSubtopology configure(Subtopology subtopology)
-      throws StreamsGroupException {
+      throws GroupException {
     Set<String> inputs = new LinkedHashSet<>(subtopology.sourceTopics());
     subtopology.repartitionSourceTopics().forEach(topic -> inputs.add(topic.name()));
     int taskCount = 0;

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.group.streams;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.TopicInfo;
+import io.castellan.server.kafka.group.common.GroupException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -40,7 +41,7 @@ final class StreamsPartitionCountCalculator {
   }
 
   /** Returns the partition count of an input topic. */
-  int of(String topic) throws StreamsGroupException {
+  int of(String topic) throws GroupException {
     int count = countOrZero(topic);
     if (count == 0) {
       throw invalidTopology("Topic " + topic + " would have no partitions.");
@@ -71,7 +72,7 @@ final class StreamsPartitionCountCalculator {
    * Repartition topics that form a cycle get a count if a topic with a known count feeds into the
    * cycle.
    */
-  void propagate() throws StreamsGroupException {
+  void propagate() throws GroupException {
     Map<String, List<Subtopology>> readers = new HashMap<>();
     Set<String> unresolved = new HashSet<>();
     for (Subtopology subtopology : subtopologies) {
@@ -118,7 +119,7 @@ final class StreamsPartitionCountCalculator {
     }
   }
 
-  private StreamsGroupException unresolvableError(Set<String> unresolved) {
+  private GroupException unresolvableError(Set<String> unresolved) {
     Set<String> written = new HashSet<>();
     subtopologies.forEach(subtopology -> written.addAll(subtopology.repartitionSinkTopics()));
     return invalidTopology(
@@ -135,7 +136,7 @@ final class StreamsPartitionCountCalculator {
   }
 
   /** Returns a STREAMS_INVALID_TOPOLOGY error. */
-  static StreamsGroupException invalidTopology(String message) {
-    return new StreamsGroupException(ErrorCode.STREAMS_INVALID_TOPOLOGY, message);
+  static GroupException invalidTopology(String message) {
+    return new GroupException(ErrorCode.STREAMS_INVALID_TOPOLOGY, message);
   }
 }

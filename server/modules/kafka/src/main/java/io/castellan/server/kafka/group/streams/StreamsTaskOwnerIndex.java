@@ -1,10 +1,12 @@
 package io.castellan.server.kafka.group.streams;
 
+import io.castellan.kafka.protocol.message.StreamsGroupRecord.MemberMetadata;
+import io.castellan.server.kafka.group.common.GroupTable;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -13,47 +15,44 @@ import org.jspecify.annotations.Nullable;
  * group size.
  */
 final class StreamsTaskOwnerIndex {
-  /** A member that holds a task, and whether it holds it as an active, standby or warm-up task. */
-  record Owner(String memberId, StreamsTaskRole role) {}
+  private record Owner(String memberId, boolean isActive) {}
 
-  private final Function<String, @Nullable String> processes;
+  private final GroupTable<MemberMetadata> members;
   private final Map<TaskId, List<Owner>> owners = new HashMap<>();
 
-  /**
-   * Creates an empty index of task owners.
-   *
-   * @param processes a function that maps a member id to the member's process id
-   */
-  StreamsTaskOwnerIndex(Function<String, @Nullable String> processes) {
-    this.processes = processes;
+  StreamsTaskOwnerIndex(GroupTable<MemberMetadata> members) {
+    this.members = members;
   }
 
-  List<Owner> of(TaskId task) {
-    return owners.getOrDefault(task, List.of());
-  }
-
-  boolean isOnProcess(Owner owner, String processId) {
-    return processId.equals(processes.apply(owner.memberId));
+  /** Returns whether a member may get the task: none is active twice, or twice in one process. */
+  boolean isFree(AssignedTask task, String memberId, String processId) {
+    for (Owner owner : owners.getOrDefault(task.id(), List.of())) {
+      MemberMetadata other = members.get(owner.memberId);
+      boolean sameProcess = other != null && other.processId().equals(processId);
+      if (!owner.memberId.equals(memberId)
+          && (sameProcess || (task.isActive() && owner.isActive))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   void onChange(
       String memberId,
-      @Nullable StreamsMemberAssignment before,
-      @Nullable StreamsMemberAssignment after) {
+      @Nullable MemberAssignment<AssignedTask> before,
+      @Nullable MemberAssignment<AssignedTask> after) {
     if (before != null) {
-      before.assigned().keySet().forEach(task -> remove(memberId, task));
-      before.pendingRevocation().keySet().forEach(task -> remove(memberId, task));
+      before.forEachHeld(task -> remove(memberId, task.id()));
     }
     if (after != null) {
-      after.assigned().forEach((task, assigned) -> add(memberId, task, assigned));
-      after.pendingRevocation().forEach((task, assigned) -> add(memberId, task, assigned));
+      after.forEachHeld(task -> add(memberId, task));
     }
   }
 
-  private void add(String memberId, TaskId task, StreamsTaskRoleAndEpoch assigned) {
+  private void add(String memberId, AssignedTask task) {
     owners
-        .computeIfAbsent(task, id -> new ArrayList<>(1))
-        .add(new Owner(memberId, assigned.role()));
+        .computeIfAbsent(task.id(), id -> new ArrayList<>(1))
+        .add(new Owner(memberId, task.isActive()));
   }
 
   private void remove(String memberId, TaskId task) {

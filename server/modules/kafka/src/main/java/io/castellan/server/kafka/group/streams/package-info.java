@@ -2,8 +2,8 @@
  * Streams groups (KIP-1071): the coordinator knows the topology of a Kafka Streams application, has
  * its internal topics created, and assigns its tasks.
  *
- * <p>Heartbeat processing: {@link io.castellan.server.kafka.group.streams.StreamsGroup} creates an
- * operation; {@code StreamsMemberValidator} identifies the member; {@code
+ * <p>Heartbeat processing: {@link io.castellan.server.kafka.group.streams.StreamsGroup} creates a
+ * {@code StreamsHeartbeatOperation}, which validates and stores the member; {@code
  * ConfiguredStreamsTopologyCache} checks the topology against the cluster's topics; {@code
  * StickyTaskAssignor} computes the target assignment; {@code StreamsAssignmentReconciler} moves the
  * member one step towards it; {@code StreamsHeartbeatResponseBuilder} builds the response.

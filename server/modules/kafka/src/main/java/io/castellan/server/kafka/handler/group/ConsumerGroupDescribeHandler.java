@@ -1,31 +1,29 @@
 package io.castellan.server.kafka.handler.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe.Response.Assignment;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe.Response.DescribedGroup;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe.Response.Member;
+import io.castellan.kafka.protocol.message.ConsumerGroupDescribe.Response.TopicPartitions;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.common.GroupDescription;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
-import io.castellan.server.kafka.group.consumer.DescribedConsumerGroup;
+import io.castellan.server.kafka.group.consumer.ConsumerGroupMember;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
-import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.security.ResourceType;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,12 +37,12 @@ public final class ConsumerGroupDescribeHandler
   private static final byte CLASSIC = 0;
   private static final byte CONSUMER = 1;
 
-  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  private final GroupRouter<ConsumerGroup> groups;
   private final Supplier<ClusterImage> cluster;
 
   public ConsumerGroupDescribeHandler(
       CoordinatorRouter<GroupCoordinatorShard> groups, Supplier<ClusterImage> cluster) {
-    this.groups = groups;
+    this.groups = new GroupRouter<>(groups, GroupKind.CONSUMER, ConsumerGroup.class);
     this.cluster = cluster;
   }
 
@@ -53,69 +51,51 @@ public final class ConsumerGroupDescribeHandler
       RequestContext context,
       ConsumerGroupDescribe.Request request,
       KafkaRequestResponder<ConsumerGroupDescribe.Response> responder) {
-    KafkaRequestEntryDeduplicator<String> deduplicator =
-        KafkaRequestEntryDeduplicator.of(request.groupIds());
-    List<String> groupIds = deduplicator.distinct();
-    OrderedAsyncResultCollector<ConsumerGroupDescribe.Response.DescribedGroup> outcomes =
-        new OrderedAsyncResultCollector<>(
-            groupIds.size(),
-            described ->
-                responder.send(
-                    new ConsumerGroupDescribe.Response(
-                        0, deduplicator.expand(context, described))));
-    for (int i = 0; i < groupIds.size(); i++) {
-      int resultIndex = i;
-      String groupId = groupIds.get(i);
-      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
-        outcomes.set(resultIndex, errorResult(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
-        continue;
-      }
-      int operations =
-          request.includeAuthorizedOperations()
-              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
-              : AuthorizedOperations.OMITTED;
-      groups.submit(
-          groupId,
-          (shard, nowMs, out) ->
-              shard.withGroup(
-                  groupId,
-                  GroupKind.CONSUMER,
-                  ConsumerGroup.class,
-                  false,
-                  group ->
-                      group.describe(
-                          description ->
-                              outcomes.set(
-                                  resultIndex,
-                                  toDescribedGroup(context, groupId, description, operations)),
-                          error -> outcomes.set(resultIndex, errorResult(groupId, error, null)),
-                          nowMs,
-                          out),
-                  error ->
-                      outcomes.set(resultIndex, notFound(groupId, shard.group(groupId) != null)),
-                  nowMs,
-                  out),
-          error -> outcomes.set(resultIndex, errorResult(groupId, error, null)));
-    }
+    GroupDescriber.describeAll(
+        context,
+        request.groupIds(),
+        request.includeAuthorizedOperations(),
+        (groupId, error) -> errorResult(groupId, error, null),
+        (groupId, operations, callback) -> describe(context, groupId, operations, callback),
+        (List<DescribedGroup> all) -> responder.send(new ConsumerGroupDescribe.Response(0, all)));
   }
 
-  private ConsumerGroupDescribe.Response.DescribedGroup toDescribedGroup(
-      RequestContext context, String groupId, DescribedConsumerGroup group, int operations) {
+  private void describe(
+      RequestContext context, String groupId, int operations, Consumer<DescribedGroup> callback) {
+    groups.submit(
+        groupId,
+        false,
+        (group, nowMs, out) ->
+            group.describe(
+                description -> callback.accept(encode(context, groupId, description, operations)),
+                error -> callback.accept(errorResult(groupId, error, null)),
+                nowMs,
+                out),
+        (error, isOtherType) ->
+            callback.accept(
+                errorResult(groupId, error, groups.message(groupId, error, isOtherType))));
+  }
+
+  private DescribedGroup encode(
+      RequestContext context,
+      String groupId,
+      GroupDescription<ConsumerGroupMember, TopicIdPartition> group,
+      int operations) {
     ClusterImage image = cluster.get();
-    for (DescribedConsumerGroup.Member member : group.members()) {
-      Set<TopicIdPartition> partitionsToCheck = new TreeSet<>(member.assignment());
-      partitionsToCheck.addAll(member.target());
-      for (TopicIdPartition partition : partitionsToCheck) {
-        TopicImage topic = image.topic(partition.topicId());
-        if (topic != null && !context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.name())) {
-          return errorResult(
-              groupId,
-              ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-              "The group has described topic(s) that the client is not authorized to describe.");
-        }
-      }
+    List<Member> members = group.members().stream().map(member -> encode(member, image)).toList();
+    boolean authorized =
+        members.stream()
+            .flatMap(member -> Stream.of(member.assignment(), member.targetAssignment()))
+            .flatMap(assignment -> assignment.topicPartitions().stream())
+            .allMatch(
+                topic -> context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic.topicName()));
+    if (!authorized) {
+      return errorResult(
+          groupId,
+          ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+          "The group has described topic(s) that the client is not authorized to describe.");
     }
-    return new ConsumerGroupDescribe.Response.DescribedGroup(
+    return new DescribedGroup(
         ErrorCode.NONE.code(),
         null,
         groupId,
@@ -123,58 +103,38 @@ public final class ConsumerGroupDescribeHandler
         group.epoch(),
         group.targetEpoch(),
         group.assignor(),
-        group.members().stream().map(member -> encode(member, image)).toList(),
+        members,
         operations);
   }
 
-  private static ConsumerGroupDescribe.Response.Member encode(
-      DescribedConsumerGroup.Member member, ClusterImage image) {
-    return new ConsumerGroupDescribe.Response.Member(
-        member.memberId(),
-        member.instanceId(),
-        member.rack(),
+  private static Member encode(
+      GroupDescription.Member<ConsumerGroupMember, TopicIdPartition> member, ClusterImage image) {
+    ConsumerGroupMember metadata = member.metadata();
+    return new Member(
+        member.id(),
+        metadata.instanceId(),
+        metadata.rack(),
         member.epoch(),
-        member.clientId(),
-        member.clientHost(),
-        member.topics(),
-        member.regex(),
+        metadata.clientId(),
+        metadata.clientHost(),
+        metadata.topics(),
+        metadata.regex(),
         encode(member.assignment(), image),
         encode(member.target(), image),
-        member.classic() ? CLASSIC : CONSUMER);
+        metadata.classic() != null ? CLASSIC : CONSUMER);
   }
 
-  /** Encodes an assignment, omitting deleted topics. */
-  private static ConsumerGroupDescribe.Response.Assignment encode(
-      Set<TopicIdPartition> assignment, ClusterImage image) {
-    Map<Uuid, List<Integer>> byTopic = new TreeMap<>();
-    for (TopicIdPartition partition : new TreeSet<>(assignment)) {
-      byTopic
-          .computeIfAbsent(partition.topicId(), id -> new ArrayList<>())
-          .add(partition.partition());
-    }
-    List<ConsumerGroupDescribe.Response.TopicPartitions> topics = new ArrayList<>();
-    byTopic.forEach(
-        (id, partitions) -> {
-          TopicImage topic = image.topic(id);
-          if (topic != null) {
-            topics.add(
-                new ConsumerGroupDescribe.Response.TopicPartitions(id, topic.name(), partitions));
-          }
-        });
-    return new ConsumerGroupDescribe.Response.Assignment(topics);
+  private static Assignment encode(Set<TopicIdPartition> assignment, ClusterImage image) {
+    return new Assignment(
+        TopicIdPartition.byExistingTopic(
+            assignment,
+            image,
+            (topic, numbers) -> new TopicPartitions(topic.id(), topic.name(), numbers)));
   }
 
-  private static ConsumerGroupDescribe.Response.DescribedGroup notFound(
-      String groupId, boolean isOtherType) {
-    return errorResult(
-        groupId,
-        ErrorCode.GROUP_ID_NOT_FOUND,
-        "Group " + groupId + (isOtherType ? " is not a consumer group." : " not found."));
-  }
-
-  private static ConsumerGroupDescribe.Response.DescribedGroup errorResult(
+  private static DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message) {
-    return new ConsumerGroupDescribe.Response.DescribedGroup(
+    return new DescribedGroup(
         error.code(), message, groupId, "", 0, 0, "", List.of(), AuthorizedOperations.OMITTED);
   }
 }

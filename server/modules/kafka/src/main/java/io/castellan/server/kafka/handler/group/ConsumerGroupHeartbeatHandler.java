@@ -1,29 +1,30 @@
 package io.castellan.server.kafka.handler.group;
 
+import static io.castellan.server.kafka.handler.group.HeartbeatChecks.expect;
+import static io.castellan.server.kafka.handler.group.HeartbeatChecks.expectNotBlank;
+
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
+import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat.Response.Assignment;
+import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat.Response.TopicPartitions;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.group.consumer.ConsumerGroup;
 import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatRequest;
-import io.castellan.server.kafka.group.consumer.ConsumerHeartbeatResult;
+import io.castellan.server.kafka.handler.GroupMemberMetadataSizeLimit;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
-import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Handles ConsumerGroupHeartbeat: a member of a consumer group (KIP-848) joins, stays alive or
@@ -34,7 +35,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ConsumerGroupHeartbeatHandler
     implements KafkaApiHandler<ConsumerGroupHeartbeat.Request, ConsumerGroupHeartbeat.Response> {
-  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  /** The first version in which members generate their own member IDs. */
+  private static final int CLIENT_MEMBER_IDS_SINCE = 1;
+
+  private final GroupRouter<ConsumerGroup> groups;
   private final Supplier<String> memberIds;
 
   /**
@@ -44,7 +48,7 @@ public final class ConsumerGroupHeartbeatHandler
    */
   public ConsumerGroupHeartbeatHandler(
       CoordinatorRouter<GroupCoordinatorShard> groups, Supplier<String> memberIds) {
-    this.groups = groups;
+    this.groups = new GroupRouter<>(groups, GroupKind.CONSUMER, ConsumerGroup.class);
     this.memberIds = memberIds;
   }
 
@@ -53,59 +57,69 @@ public final class ConsumerGroupHeartbeatHandler
       RequestContext context,
       ConsumerGroupHeartbeat.Request request,
       KafkaRequestResponder<ConsumerGroupHeartbeat.Response> responder) {
-    ConsumerHeartbeatResult rejection = validate(context, request);
-    if (rejection != null) {
-      responder.send(encode(rejection));
+    Consumer<HeartbeatResult> respond = result -> responder.send(encode(result));
+    String groupId = request.groupId();
+    try {
+      HeartbeatChecks.authorizeGroup(context, groupId);
+      HeartbeatChecks.authorizeTopics(context, request.subscribedTopicNames());
+      validate(request, context.version());
+    } catch (GroupException e) {
+      respond.accept(HeartbeatResult.forError(e));
       return;
     }
     ConsumerHeartbeatRequest heartbeat = decode(context, request);
     context.releaseFrame();
     groups.submit(
-        request.groupId(),
-        (shard, nowMs, out) ->
-            shard.withGroup(
-                request.groupId(),
-                GroupKind.CONSUMER,
-                ConsumerGroup.class,
-                request.memberEpoch() == 0,
-                group ->
-                    group.heartbeat(
-                        heartbeat, result -> responder.send(encode(result)), nowMs, out),
-                error ->
-                    out.respond(
-                        responder::send,
-                        encode(
-                            ConsumerHeartbeatResult.forError(
-                                error,
-                                error == ErrorCode.GROUP_ID_NOT_FOUND
-                                    ? "Consumer group " + request.groupId() + " not found."
-                                    : null))),
-                nowMs,
-                out),
-        error -> responder.send(encode(ConsumerHeartbeatResult.forError(error, null))));
+        groupId,
+        request.memberEpoch() == MemberAssignment.JOIN_EPOCH,
+        (group, nowMs, out) -> group.heartbeat(heartbeat, respond, nowMs, out),
+        (error, isOtherType) -> {
+          String message =
+              error == ErrorCode.GROUP_ID_NOT_FOUND
+                  ? "Consumer group " + groupId + " not found."
+                  : null;
+          respond.accept(HeartbeatResult.forError(new GroupException(error, message)));
+        });
   }
 
-  private static @Nullable ConsumerHeartbeatResult validate(
-      RequestContext context, ConsumerGroupHeartbeat.Request request) {
-    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
-      return ConsumerHeartbeatResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
+  /** Validates the fields that do not depend on the group's state. */
+  static void validate(ConsumerGroupHeartbeat.Request request, int version) throws GroupException {
+    boolean isJoin = request.memberEpoch() == MemberAssignment.JOIN_EPOCH;
+    expectNotBlank("GroupId", request.groupId());
+    expectNotBlank("InstanceId", request.instanceId());
+    expectNotBlank("RackId", request.rackId());
+    if (version >= CLIENT_MEMBER_IDS_SINCE || !isJoin) {
+      expectNotBlank("MemberId", request.memberId());
     }
-    List<String> topics = request.subscribedTopicNames();
-    if (topics != null) {
-      for (String topic : topics) {
-        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
-          return ConsumerHeartbeatResult.forError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
-        }
-      }
+    expect(request.memberEpoch() >= MemberAssignment.STATIC_LEAVE_EPOCH, "MemberEpoch is invalid.");
+    HeartbeatChecks.expectInstanceId(request.memberEpoch(), request.instanceId());
+    String regex = request.subscribedTopicRegex();
+    String sizeError =
+        GroupMemberMetadataSizeLimit.checkLimit(
+            "Subscription",
+            GroupMemberMetadataSizeLimit.ofNames(request.subscribedTopicNames())
+                + (regex == null ? 0 : regex.length()));
+    if (sizeError != null) {
+      throw new GroupException(
+          ErrorCode.INVALID_REQUEST,
+          sizeError + " Consider subscribing with a regular expression.");
     }
-    String problem = ConsumerHeartbeatRequestValidator.validate(request, context.version());
-    return problem == null
-        ? null
-        : ConsumerHeartbeatResult.forError(ErrorCode.INVALID_REQUEST, problem);
+    if (isJoin) {
+      expect(
+          request.rebalanceTimeoutMs() != -1,
+          "RebalanceTimeoutMs must be provided in first request.");
+      expect(
+          List.of().equals(request.topicPartitions()),
+          "TopicPartitions must be empty when (re-)joining.");
+      expect(
+          request.subscribedTopicNames() != null || regex != null,
+          "Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.");
+    }
   }
 
   private ConsumerHeartbeatRequest decode(
       RequestContext context, ConsumerGroupHeartbeat.Request request) {
+    List<ConsumerGroupHeartbeat.Request.TopicPartitions> owned = request.topicPartitions();
     return new ConsumerHeartbeatRequest(
         request.memberId().isEmpty() ? memberIds.get() : request.memberId(),
         request.memberEpoch(),
@@ -117,27 +131,13 @@ public final class ConsumerGroupHeartbeatHandler
         request.subscribedTopicNames(),
         request.subscribedTopicRegex(),
         request.serverAssignor(),
-        owned(request.topicPartitions()),
+        owned == null
+            ? null
+            : TopicIdPartition.setOf(owned, topic -> topic.topicId(), topic -> topic.partitions()),
         topic -> context.canDescribe(ResourceType.TOPIC, topic));
   }
 
-  private static @Nullable Set<TopicIdPartition> owned(
-      @Nullable List<ConsumerGroupHeartbeat.Request.TopicPartitions> topics) {
-    if (topics == null) {
-      return null;
-    }
-    Set<TopicIdPartition> owned = new HashSet<>();
-    topics.forEach(
-        topic ->
-            topic
-                .partitions()
-                .forEach(
-                    partitionIndex ->
-                        owned.add(new TopicIdPartition(topic.topicId(), partitionIndex))));
-    return owned;
-  }
-
-  private static ConsumerGroupHeartbeat.Response encode(ConsumerHeartbeatResult result) {
+  private static ConsumerGroupHeartbeat.Response encode(HeartbeatResult result) {
     Set<TopicIdPartition> assignment = result.assignment();
     return new ConsumerGroupHeartbeat.Response(
         0,
@@ -146,21 +146,8 @@ public final class ConsumerGroupHeartbeatHandler
         result.error() == ErrorCode.NONE ? result.memberId() : null,
         result.epoch(),
         result.heartbeatIntervalMs(),
-        assignment == null ? null : encode(assignment));
-  }
-
-  private static ConsumerGroupHeartbeat.Response.Assignment encode(
-      Set<TopicIdPartition> assignment) {
-    Map<Uuid, List<Integer>> byTopic = new TreeMap<>();
-    for (TopicIdPartition partition : new TreeSet<>(assignment)) {
-      byTopic
-          .computeIfAbsent(partition.topicId(), id -> new ArrayList<>())
-          .add(partition.partition());
-    }
-    List<ConsumerGroupHeartbeat.Response.TopicPartitions> topics = new ArrayList<>();
-    byTopic.forEach(
-        (topic, partitions) ->
-            topics.add(new ConsumerGroupHeartbeat.Response.TopicPartitions(topic, partitions)));
-    return new ConsumerGroupHeartbeat.Response.Assignment(topics);
+        assignment == null
+            ? null
+            : new Assignment(TopicIdPartition.byTopic(assignment, TopicPartitions::new)));
   }
 }

@@ -3,6 +3,8 @@ package io.castellan.server.kafka.handler.group;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.kafka.protocol.message.DescribeGroups.Response.DescribedGroup;
+import io.castellan.kafka.protocol.message.DescribeGroups.Response.DescribedGroupMember;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
@@ -10,13 +12,9 @@ import io.castellan.server.kafka.group.classic.ClassicGroupState;
 import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
-import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.security.ResourceType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -29,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 public final class DescribeGroupsHandler
     implements KafkaApiHandler<DescribeGroups.Request, DescribeGroups.Response> {
   private static final int NOT_FOUND_SINCE = 6;
-  private static final int OPERATIONS_OMITTED = Integer.MIN_VALUE;
 
   private final CoordinatorRouter<GroupCoordinatorShard> groups;
 
@@ -42,42 +39,24 @@ public final class DescribeGroupsHandler
       RequestContext context,
       DescribeGroups.Request request,
       KafkaRequestResponder<DescribeGroups.Response> responder) {
-    KafkaRequestEntryDeduplicator<String> deduplicator =
-        KafkaRequestEntryDeduplicator.of(request.groups());
-    List<String> ids = deduplicator.distinct();
-    int count = ids.size();
     boolean reportsNotFound = context.version() >= NOT_FOUND_SINCE;
-    OrderedAsyncResultCollector<DescribeGroups.Response.DescribedGroup> outcomes =
-        new OrderedAsyncResultCollector<>(
-            count,
-            all ->
-                responder.send(new DescribeGroups.Response(0, deduplicator.expand(context, all))));
-    for (int i = 0; i < count; i++) {
-      int resultIndex = i;
-      String groupId = ids.get(i);
-      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
-        outcomes.set(
-            resultIndex,
-            errorResult(
-                groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null, "", OPERATIONS_OMITTED));
-        continue;
-      }
-      int operations =
-          request.includeAuthorizedOperations()
-              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
-              : OPERATIONS_OMITTED;
-      groups.submit(
-          groupId,
-          (shard, nowMs, out) ->
-              out.respond(
-                  group -> outcomes.set(resultIndex, group),
-                  describe(groupId, shard.group(groupId), reportsNotFound, operations)),
-          error ->
-              outcomes.set(resultIndex, errorResult(groupId, error, null, "", OPERATIONS_OMITTED)));
-    }
+    GroupDescriber.describeAll(
+        context,
+        request.groups(),
+        request.includeAuthorizedOperations(),
+        DescribeGroupsHandler::errorResult,
+        (groupId, operations, callback) ->
+            groups.submit(
+                groupId,
+                (shard, nowMs, out) ->
+                    out.respond(
+                        callback,
+                        describe(groupId, shard.group(groupId), reportsNotFound, operations)),
+                error -> callback.accept(errorResult(groupId, error))),
+        all -> responder.send(new DescribeGroups.Response(0, all)));
   }
 
-  private static DescribeGroups.Response.DescribedGroup describe(
+  private static DescribedGroup describe(
       String groupId, @Nullable Group found, boolean reportsNotFound, int operations) {
     if (!(found instanceof ClassicGroup group)) {
       return reportsNotFound
@@ -86,17 +65,17 @@ public final class DescribeGroupsHandler
               ErrorCode.GROUP_ID_NOT_FOUND,
               "Group " + groupId + (found == null ? " not found." : " is not a classic group."),
               ClassicGroupState.DEAD.text(),
-              OPERATIONS_OMITTED)
+              AuthorizedOperations.OMITTED)
           : errorResult(groupId, ErrorCode.NONE, null, ClassicGroupState.DEAD.text(), operations);
     }
     PersistedClassicGroup snapshot = group.describe();
     boolean stable = group.state() == ClassicGroupState.STABLE;
     String protocol = stable ? snapshot.protocolName() : null;
-    List<DescribeGroups.Response.DescribedGroupMember> members =
+    List<DescribedGroupMember> members =
         snapshot.members().stream()
             .map(
                 member ->
-                    new DescribeGroups.Response.DescribedGroupMember(
+                    new DescribedGroupMember(
                         member.memberId(),
                         member.instanceId(),
                         member.clientId(),
@@ -104,7 +83,7 @@ public final class DescribeGroupsHandler
                         stable ? member.subscription() : Bytes.EMPTY,
                         stable ? member.assignment() : Bytes.EMPTY))
             .toList();
-    return new DescribeGroups.Response.DescribedGroup(
+    return new DescribedGroup(
         ErrorCode.NONE.code(),
         null,
         groupId,
@@ -115,9 +94,12 @@ public final class DescribeGroupsHandler
         operations);
   }
 
-  private static DescribeGroups.Response.DescribedGroup errorResult(
+  private static DescribedGroup errorResult(String groupId, ErrorCode error) {
+    return errorResult(groupId, error, null, "", AuthorizedOperations.OMITTED);
+  }
+
+  private static DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message, String state, int operations) {
-    return new DescribeGroups.Response.DescribedGroup(
-        error.code(), message, groupId, state, "", "", List.of(), operations);
+    return new DescribedGroup(error.code(), message, groupId, state, "", "", List.of(), operations);
   }
 }

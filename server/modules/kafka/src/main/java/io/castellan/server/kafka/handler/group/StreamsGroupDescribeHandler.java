@@ -5,17 +5,12 @@ import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response.DescribedGroup;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.common.Group;
-import io.castellan.server.kafka.group.streams.DescribedStreamsGroup;
+import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
-import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
-import io.castellan.server.kafka.security.ResourceType;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -25,12 +20,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamsGroupDescribeHandler
     implements KafkaApiHandler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
-  private static final int OPERATIONS_OMITTED = Integer.MIN_VALUE;
-
-  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  
+private final GroupRouter<StreamsGroup> groups;
 
   public StreamsGroupDescribeHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
-    this.groups = groups;
+    this.groups = new GroupRouter<>(groups, GroupKind.STREAMS, StreamsGroup.class);
   }
 
   @Override
@@ -38,73 +32,32 @@ public final class StreamsGroupDescribeHandler
       RequestContext context,
       StreamsGroupDescribe.Request request,
       KafkaRequestResponder<StreamsGroupDescribe.Response> responder) {
-    KafkaRequestEntryDeduplicator<String> deduplicator =
-        KafkaRequestEntryDeduplicator.of(request.groupIds());
-    List<String> ids = deduplicator.distinct();
-    OrderedAsyncResultCollector<DescribedGroup> outcomes =
-        new OrderedAsyncResultCollector<>(
-            ids.size(),
-            described ->
-                responder.send(
-                    new StreamsGroupDescribe.Response(0, deduplicator.expand(context, described))));
-    for (int i = 0; i < ids.size(); i++) {
-      int slot = i;
-      String groupId = ids.get(i);
-      if (!context.authorizeGroup(KafkaAclOperation.DESCRIBE, groupId)) {
-        outcomes.set(slot, errorResult(groupId, ErrorCode.GROUP_AUTHORIZATION_FAILED, null));
-        continue;
-      }
-      if (groupId.isEmpty()) {
-        outcomes.set(slot, errorResult(groupId, ErrorCode.INVALID_GROUP_ID, null));
-        continue;
-      }
-      int operations =
-          request.includeAuthorizedOperations()
-              ? AuthorizedOperations.forResource(context, ResourceType.GROUP, groupId)
-              : OPERATIONS_OMITTED;
-      groups.submit(
-          groupId,
-          (shard, nowMs, out) ->
-              out.respond(
-                  found -> outcomes.set(slot, found),
-                  describe(
-                      context,
-                      groupId,
-                      shard.group(groupId),
-                      operations,
-                      request.includeTopologyDescription())),
-          error -> outcomes.set(slot, errorResult(groupId, error, null)));
-    }
+    GroupDescriber<DescribedGroup> describer =
+        (groupId, operations, callback) -> {
+          if (groupId.isEmpty()) {
+            callback.accept(errorResult(groupId, ErrorCode.INVALID_GROUP_ID, null));
+            return;
+          }
+          groups.submit(
+              groupId, false,
+              (group, nowMs, out) -> out.respond(callback, describe(context, request, group, operations)),
+              (error, isOtherType) -> callback.accept(errorResult(groupId, error, groups.message(groupId, error, isOtherType))));
+        };
+    GroupDescriber.describeAll(
+        context, request.groupIds(), request.includeAuthorizedOperations(),
+        (groupId, error) -> errorResult(groupId, error, null), describer,
+        all -> responder.send(new StreamsGroupDescribe.Response(0, all)));
   }
 
-  private static DescribedGroup describe(
-      RequestContext context,
-      String groupId,
-      @Nullable Group group,
-      int operations,
-      boolean includeTopologyDescription) {
-    if (group instanceof StreamsGroup streams) {
-      DescribedStreamsGroup description = streams.describe();
-      for (String topic : StreamsGroupDescribeResponseBuilder.topics(description)) {
-        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
-          return errorResult(
-              groupId,
-              ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-              "The described group uses topics that the client is not authorized to describe.");
-        }
-      }
-      return StreamsGroupDescribeResponseBuilder.encode(
-          groupId, description, operations, includeTopologyDescription);
+  private static DescribedGroup describe(RequestContext context, StreamsGroupDescribe.Request request, StreamsGroup group, int operations) {
+    if (!HeartbeatChecks.mayDescribe(context, StreamsGroupDescribeResponseBuilder.topics(group))) {
+      return errorResult(group.id(), ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+          "The described group uses topics that the client is not authorized to describe.");
     }
-    return errorResult(
-        groupId,
-        ErrorCode.GROUP_ID_NOT_FOUND,
-        group == null
-            ? "Group " + groupId + " not found."
-            : "Group " + groupId + " is not a streams group.");
+    return StreamsGroupDescribeResponseBuilder.encode(group, operations, request.includeTopologyDescription());
   }
 
-  private static DescribedGroup errorResult(
+private static DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message) {
     return new DescribedGroup(
         error.code(),
@@ -115,7 +68,7 @@ public final class StreamsGroupDescribeHandler
         0,
         null,
         List.of(),
-        OPERATIONS_OMITTED,
+        AuthorizedOperations.OMITTED,
         null,
         (byte) 0,
         null);

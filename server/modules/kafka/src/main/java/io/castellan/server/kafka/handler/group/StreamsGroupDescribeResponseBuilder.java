@@ -4,7 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe.Response.DescribedGroup;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord;
-import io.castellan.server.kafka.group.streams.DescribedStreamsGroup;
+import io.castellan.server.kafka.group.common.GroupDescription;
+import io.castellan.server.kafka.group.streams.AssignedTask;
+import io.castellan.server.kafka.group.streams.StreamsGroup;
 import io.castellan.server.kafka.group.streams.StreamsTaskRole;
 import io.castellan.server.kafka.group.streams.TaskId;
 import java.util.ArrayList;
@@ -12,15 +14,12 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a streams group description to a StreamsGroupDescribe response entry. */
 final class StreamsGroupDescribeResponseBuilder {
-  private static final String ASSIGNOR = "sticky";
-
   /**
    * The StreamsGroupDescribe status that means no topology description is stored. Castellan never
    * stores topology descriptions.
@@ -29,31 +28,22 @@ final class StreamsGroupDescribeResponseBuilder {
 
   private StreamsGroupDescribeResponseBuilder() {}
 
-  static DescribedGroup encode(
-      String groupId,
-      DescribedStreamsGroup group,
-      int operations,
-      boolean includeTopologyDescription) {
+  static DescribedGroup encode(StreamsGroup group, int operations, boolean includeTopologyDescription) {
+    GroupDescription<StreamsGroupRecord.MemberMetadata, AssignedTask> description = group.describe();
     return new DescribedGroup(
-        ErrorCode.NONE.code(),
-        null,
-        groupId,
-        group.state(),
-        group.epoch(),
-        group.assignmentEpoch(),
-        topology(group),
-        group.members().stream().map(StreamsGroupDescribeResponseBuilder::member).toList(),
-        operations,
+        ErrorCode.NONE.code(), null, group.id(), description.state(), description.epoch(), description.targetEpoch(), topology(group),
+        description.members().stream().map(member -> member(group, member)).toList(),
+operations,
         null,
         includeTopologyDescription ? NOT_STORED : 0,
-        ASSIGNOR);
+        description.assignor());
   }
 
   /**
    * Returns the names of all topics that a StreamsGroupDescribe response for this group would
    * reveal.
    */
-  static Set<String> topics(DescribedStreamsGroup group) {
+  static Set<String> topics(StreamsGroup group) {
     Set<String> names = new TreeSet<>();
     StreamsGroupRecord.Topology topology = group.topology();
     if (topology != null) {
@@ -67,15 +57,16 @@ final class StreamsGroupDescribeResponseBuilder {
     return names;
   }
 
-  private static Response.@Nullable Topology topology(DescribedStreamsGroup group) {
+  private static Response.@Nullable Topology topology(StreamsGroup group) {
     StreamsGroupRecord.Topology topology = group.topology();
-    return topology == null
+    Map<String, Integer> counts = group.internalPartitionCounts();
+return topology == null
         ? null
         : new Response.Topology(
             topology.epoch(),
             topology.subtopologies().stream()
                 .sorted(Comparator.comparing(StreamsGroupRecord.Subtopology::subtopologyId))
-                .map(subtopology -> subtopology(subtopology, group.internalPartitionCounts()))
+                .map(subtopology -> subtopology(subtopology, counts))
                 .toList());
   }
 
@@ -107,7 +98,7 @@ final class StreamsGroupDescribeResponseBuilder {
     return pairs.stream().map(pair -> new Response.KeyValue(pair.key(), pair.value())).toList();
   }
 
-  private static Response.Member member(DescribedStreamsGroup.Member member) {
+  private static Response.Member member(StreamsGroup group, GroupDescription.Member<StreamsGroupRecord.MemberMetadata, AssignedTask> member) {
     StreamsGroupRecord.MemberMetadata metadata = member.metadata();
     StreamsGroupRecord.Endpoint endpoint = metadata.userEndpoint();
     return new Response.Member(
@@ -121,8 +112,8 @@ final class StreamsGroupDescribeResponseBuilder {
         metadata.processId(),
         endpoint == null ? null : new Response.Endpoint(endpoint.host(), endpoint.port()),
         keyValues(metadata.clientTags()),
-        offsets(member.offsets()),
-        offsets(member.endOffsets()),
+        offsets(group.transientState.offsetsOf(member.id())),
+        offsets(group.transientState.endOffsetsOf(member.id())),
         assignment(member.assignment()),
         assignment(member.target()),
         false);
@@ -137,29 +128,10 @@ final class StreamsGroupDescribeResponseBuilder {
     return all;
   }
 
-  private static Response.Assignment assignment(Map<TaskId, StreamsTaskRole> tasks) {
+  private static Response.Assignment assignment(Set<AssignedTask> tasks) {
     return new Response.Assignment(
-        taskIds(tasks, StreamsTaskRole.ACTIVE),
-        taskIds(tasks, StreamsTaskRole.STANDBY),
-        taskIds(tasks, StreamsTaskRole.WARMUP));
-  }
-
-  private static List<Response.TaskIds> taskIds(
-      Map<TaskId, StreamsTaskRole> tasks, StreamsTaskRole role) {
-    SortedMap<String, List<Integer>> partitions = new TreeMap<>();
-    new TreeMap<>(tasks)
-        .forEach(
-            (task, taskRole) -> {
-              if (taskRole == role) {
-                partitions
-                    .computeIfAbsent(task.subtopology(), id -> new ArrayList<>())
-                    .add(task.partition());
-              }
-            });
-    List<Response.TaskIds> ids = new ArrayList<>();
-    partitions.forEach(
-        (subtopology, partitionIndexes) ->
-            ids.add(new Response.TaskIds(subtopology, partitionIndexes)));
-    return ids;
+        AssignedTask.bySubtopology(tasks, StreamsTaskRole.ACTIVE, Response.TaskIds::new),
+        AssignedTask.bySubtopology(tasks, StreamsTaskRole.STANDBY, Response.TaskIds::new),
+        AssignedTask.bySubtopology(tasks, StreamsTaskRole.WARMUP, Response.TaskIds::new));
   }
 }

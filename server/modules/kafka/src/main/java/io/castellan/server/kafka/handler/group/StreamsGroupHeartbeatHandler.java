@@ -7,10 +7,11 @@ import io.castellan.server.kafka.admin.StreamsInternalTopicCreator;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.streams.ConfiguredTopology.InternalTopic;
 import io.castellan.server.kafka.group.streams.StreamsGroup;
-import io.castellan.server.kafka.group.streams.StreamsGroupException;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatRequest;
 import io.castellan.server.kafka.group.streams.StreamsHeartbeatResult;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -31,12 +32,12 @@ public final class StreamsGroupHeartbeatHandler
     implements KafkaApiHandler<StreamsGroupHeartbeat.Request, StreamsGroupHeartbeat.Response> {
   private static final byte MISSING_INTERNAL_TOPICS = 3;
 
-  private final CoordinatorRouter<GroupCoordinatorShard> groups;
+  private final GroupRouter<StreamsGroup> groups;
   private final StreamsInternalTopicCreator internalTopics;
 
   public StreamsGroupHeartbeatHandler(
       CoordinatorRouter<GroupCoordinatorShard> groups, StreamsInternalTopicCreator internalTopics) {
-    this.groups = groups;
+    this.groups = new GroupRouter<>(groups, GroupKind.STREAMS, StreamsGroup.class);
     this.internalTopics = internalTopics;
   }
 
@@ -47,8 +48,8 @@ public final class StreamsGroupHeartbeatHandler
       KafkaRequestResponder<StreamsGroupHeartbeat.Response> responder) {
     try {
       StreamsHeartbeatRequestValidator.check(context, request);
-    } catch (StreamsGroupException e) {
-      responder.send(StreamsHeartbeatResult.forError(e.code(), e.errorMessage()).response());
+    } catch (GroupException e) {
+      responder.send(StreamsHeartbeatResult.forError(e).response());
       return;
     }
     StreamsHeartbeatRequest heartbeat =
@@ -56,34 +57,20 @@ public final class StreamsGroupHeartbeatHandler
             request, context.clientId(), context.connection().clientHost(), context.version());
     Consumer<StreamsHeartbeatResult> done = outcome -> finish(context, outcome, responder);
     String groupId = request.groupId();
-    boolean isJoin = request.memberEpoch() == 0;
     groups.submit(
         groupId,
-        (shard, nowMs, out) ->
-            shard.withGroup(
-                groupId,
-                GroupKind.STREAMS,
-                StreamsGroup.class,
-                isJoin,
-                group -> group.heartbeat(heartbeat, done, nowMs, out),
-                error ->
-                    out.respond(
-                        done,
-                        StreamsHeartbeatResult.forError(
-                            error,
-                            error != ErrorCode.GROUP_ID_NOT_FOUND
-                                ? ""
-                                : shard.group(groupId) == null
-                                    ? (request.memberEpoch() < 0 ? "Group " : "Streams group ")
-                                        + groupId
-                                        + " not found."
-                                    : "Group " + groupId + " is not a streams group.")),
-                nowMs,
-                out),
-        error -> responder.send(StreamsHeartbeatResult.forError(error, "").response()));
+        request.memberEpoch() == MemberAssignment.JOIN_EPOCH,
+        (group, nowMs, out) -> group.heartbeat(heartbeat, done, nowMs, out),
+        (error, isOtherType) -> {
+          String message =
+              error == ErrorCode.GROUP_ID_NOT_FOUND && !isOtherType && request.memberEpoch() >= 0
+                  ? "Streams group " + groupId + " not found."
+                  : groups.message(groupId, error, isOtherType);
+          done.accept(StreamsHeartbeatResult.forError(new GroupException(error, message)));
+        });
   }
 
-  private void finish(
+private void finish(
       RequestContext context,
       StreamsHeartbeatResult outcome,
       KafkaRequestResponder<StreamsGroupHeartbeat.Response> responder) {

@@ -1,12 +1,15 @@
 package io.castellan.server.kafka.handler.group;
 
+import static io.castellan.server.kafka.handler.group.HeartbeatChecks.expect;
+import static io.castellan.server.kafka.handler.group.HeartbeatChecks.expectNotBlank;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.server.kafka.admin.TopicNames;
-import io.castellan.server.kafka.group.streams.StreamsGroupException;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.handler.GroupMemberMetadataSizeLimit;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.Collection;
 import java.util.List;
 import java.util.Set;
@@ -18,16 +21,12 @@ import org.jspecify.annotations.Nullable;
  * the same check order and messages as Apache Kafka.
  */
 final class StreamsHeartbeatRequestValidator {
-  private static final int JOIN_EPOCH = 0;
-  private static final int STATIC_LEAVE_EPOCH = -2;
+  
+private StreamsHeartbeatRequestValidator() {}
 
-  private StreamsHeartbeatRequestValidator() {}
-
-  static void check(RequestContext context, Request request) throws StreamsGroupException {
-    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
-      throw new StreamsGroupException(ErrorCode.GROUP_AUTHORIZATION_FAILED, "");
-    }
-    Request.Topology topology = request.topology();
+  static void check(RequestContext context, Request request) throws GroupException {
+    HeartbeatChecks.authorizeGroup(context, request.groupId());
+Request.Topology topology = request.topology();
     if (topology != null) {
       checkTopics(context, topicsOf(topology));
       for (Request.Subtopology subtopology : topology.subtopologies()) {
@@ -36,11 +35,11 @@ final class StreamsHeartbeatRequestValidator {
             "Regular expressions for source topics are not supported yet.");
       }
     }
-    expect(!request.memberId().isBlank(), "MemberId can't be empty.");
-    expect(!request.groupId().isBlank(), "GroupId can't be empty.");
-    expect(!isBlank(request.instanceId()), "InstanceId can't be empty.");
-    expect(!isBlank(request.rackId()), "RackId can't be empty.");
-    checkSize(request);
+    expectNotBlank("MemberId", request.memberId());
+expectNotBlank("GroupId", request.groupId());
+expectNotBlank("InstanceId", request.instanceId());
+expectNotBlank("RackId", request.rackId());
+checkSize(request);
     checkEpoch(request);
   }
 
@@ -49,12 +48,12 @@ final class StreamsHeartbeatRequestValidator {
    * check. There, the oversized record fails a whole batch write to the coordinator's log, and with
    * it the other requests in that batch.
    */
-  static void checkSize(Request request) throws StreamsGroupException {
+  static void checkSize(Request request) throws GroupException {
     String tagsError =
         GroupMemberMetadataSizeLimit.checkLimit(
             "ClientTags", GroupMemberMetadataSizeLimit.ofPairs(request.clientTags()));
     if (tagsError != null) {
-      throw new StreamsGroupException(ErrorCode.INVALID_REQUEST, tagsError);
+      throw new GroupException(ErrorCode.INVALID_REQUEST, tagsError);
     }
     Request.Topology topology = request.topology();
     String topologyError =
@@ -63,20 +62,18 @@ final class StreamsHeartbeatRequestValidator {
             : GroupMemberMetadataSizeLimit.checkLimit(
                 "Topology", GroupMemberMetadataSizeLimit.ofTopology(topology.subtopologies()));
     if (topologyError != null) {
-      throw new StreamsGroupException(ErrorCode.STREAMS_INVALID_TOPOLOGY, topologyError);
+      throw new GroupException(ErrorCode.STREAMS_INVALID_TOPOLOGY, topologyError);
     }
   }
 
-  private static void checkEpoch(Request request) throws StreamsGroupException {
-    if (request.memberEpoch() == JOIN_EPOCH) {
+  private static void checkEpoch(Request request) throws GroupException {
+    if (request.memberEpoch() == MemberAssignment.JOIN_EPOCH) {
       checkJoin(request);
       return;
     }
-    expect(
-        request.memberEpoch() != STATIC_LEAVE_EPOCH || request.instanceId() != null,
-        "InstanceId can't be null.");
-    expect(
-        request.memberEpoch() >= STATIC_LEAVE_EPOCH,
+    HeartbeatChecks.expectInstanceId(request.memberEpoch(), request.instanceId());
+expect(
+        request.memberEpoch() >= MemberAssignment.STATIC_LEAVE_EPOCH,
         "MemberEpoch is " + request.memberEpoch() + ", but must be greater than or equal to -2.");
     boolean anyTaskList =
         request.activeTasks() != null
@@ -90,7 +87,7 @@ final class StreamsHeartbeatRequestValidator {
     expect(request.topology() == null, "Topology can only be provided when (re-)joining.");
   }
 
-  private static void checkJoin(Request request) throws StreamsGroupException {
+  private static void checkJoin(Request request) throws GroupException {
     expect(
         request.rebalanceTimeoutMs() != -1,
         "RebalanceTimeoutMs must be provided in first request.");
@@ -103,7 +100,7 @@ final class StreamsHeartbeatRequestValidator {
         topology == null ? List.<Request.Subtopology>of() : topology.subtopologies()) {
       for (Request.TopicInfo changelog : subtopology.stateChangelogTopics()) {
         if (changelog.partitions() != 0) {
-          throw new StreamsGroupException(
+          throw new GroupException(
               ErrorCode.STREAMS_INVALID_TOPOLOGY,
               String.format(
                   "Changelog topic %s must have an undefined partition count, but it is set to %d.",
@@ -125,10 +122,10 @@ final class StreamsHeartbeatRequestValidator {
   }
 
   private static void checkTopics(RequestContext context, Set<String> topics)
-      throws StreamsGroupException {
+      throws GroupException {
     List<String> internalTopics = topics.stream().filter(TopicNames::isInternal).toList();
     if (!internalTopics.isEmpty()) {
-      throw new StreamsGroupException(
+      throw new GroupException(
           ErrorCode.STREAMS_INVALID_TOPOLOGY,
           "Use of Kafka internal topics "
               + String.join(",", internalTopics)
@@ -137,28 +134,16 @@ final class StreamsHeartbeatRequestValidator {
     List<String> malformed =
         topics.stream().filter(topic -> TopicNames.validationError(topic) != null).toList();
     if (!malformed.isEmpty()) {
-      throw new StreamsGroupException(
+      throw new GroupException(
           ErrorCode.STREAMS_INVALID_TOPOLOGY,
           "Topic names " + String.join(",", malformed) + " are not valid topic names.");
     }
-    for (String topic : topics) {
-      if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
-        throw new StreamsGroupException(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "");
-      }
-    }
-  }
+    HeartbeatChecks.authorizeTopics(context, topics);
+}
 
-  private static boolean isBlank(@Nullable String text) {
-    return text != null && text.isBlank();
-  }
-
-  private static boolean isEmpty(@Nullable Collection<?> tasks) {
+private static boolean isEmpty(@Nullable Collection<?> tasks) {
     return tasks != null && tasks.isEmpty();
   }
 
-  private static void expect(boolean condition, String message) throws StreamsGroupException {
-    if (!condition) {
-      throw new StreamsGroupException(ErrorCode.INVALID_REQUEST, message);
-    }
-  }
+  
 }

@@ -5,7 +5,9 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.share.ShareGroup;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.group.GroupRouter;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -36,7 +38,7 @@ public final class AlterShareGroupOffsetsHandler
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
           ErrorCode.NOT_COORDINATOR);
 
-  private final ShareGroupRequestRouter groups;
+  private final GroupRouter<ShareGroup> groups;
   private final Supplier<ClusterImage> cluster;
   private final ShareStatePersister store;
 
@@ -51,7 +53,7 @@ public final class AlterShareGroupOffsetsHandler
       CoordinatorRouter<GroupCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       ShareStatePersister store) {
-    this.groups = new ShareGroupRequestRouter(shards);
+    this.groups = GroupRouter.ofShareGroups(shards);
     this.cluster = cluster;
     this.store = store;
   }
@@ -83,7 +85,7 @@ public final class AlterShareGroupOffsetsHandler
                 },
                 nowMs,
                 out),
-        error -> responder.send(errorResponse(groupId, error)));
+        (error, isOtherType) -> responder.send(errorResponse(groupId, error)));
   }
 
   private void alter(
@@ -175,7 +177,7 @@ public final class AlterShareGroupOffsetsHandler
                         error == ErrorCode.NONE ? topicResult : topicError(topic, topicId, error)),
                 nowMs,
                 out),
-        error -> responder.accept(topicError(topic, topicId, error)));
+        (error, isOtherType) -> responder.accept(topicError(topic, topicId, error)));
   }
 
   private static AlterShareGroupOffsets.Response.Topic topicError(
@@ -211,6 +213,6 @@ public final class AlterShareGroupOffsetsHandler
 
   private static AlterShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
     return new AlterShareGroupOffsets.Response(
-        0, error.code(), ShareGroupErrorMessages.message(groupId, error), List.of());
+        0, error.code(), GroupRouter.message(groupId, error), List.of());
   }
 }

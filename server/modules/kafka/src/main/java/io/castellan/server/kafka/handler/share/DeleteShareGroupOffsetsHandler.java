@@ -5,7 +5,9 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.share.ShareGroup;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.group.GroupRouter;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -33,7 +35,7 @@ public final class DeleteShareGroupOffsetsHandler
     implements KafkaApiHandler<DeleteShareGroupOffsets.Request, DeleteShareGroupOffsets.Response> {
   private static final Logger log = LoggerFactory.getLogger(DeleteShareGroupOffsetsHandler.class);
 
-  private final ShareGroupRequestRouter groups;
+  private final GroupRouter<ShareGroup> groups;
   private final Supplier<ClusterImage> cluster;
   private final ShareStatePersister store;
 
@@ -48,7 +50,7 @@ public final class DeleteShareGroupOffsetsHandler
       CoordinatorRouter<GroupCoordinatorShard> shards,
       Supplier<ClusterImage> cluster,
       ShareStatePersister store) {
-    this.groups = new ShareGroupRequestRouter(shards);
+    this.groups = GroupRouter.ofShareGroups(shards);
     this.cluster = cluster;
     this.store = store;
   }
@@ -88,7 +90,7 @@ public final class DeleteShareGroupOffsetsHandler
               nowMs,
               out);
         },
-        error -> responder.send(errorResponse(groupId, error)));
+        (error, isOtherType) -> responder.send(errorResponse(groupId, error)));
   }
 
   private void delete(
@@ -151,6 +153,6 @@ public final class DeleteShareGroupOffsetsHandler
 
   private static DeleteShareGroupOffsets.Response errorResponse(String groupId, ErrorCode error) {
     return new DeleteShareGroupOffsets.Response(
-        0, error.code(), ShareGroupErrorMessages.message(groupId, error), List.of());
+        0, error.code(), GroupRouter.message(groupId, error), List.of());
   }
 }

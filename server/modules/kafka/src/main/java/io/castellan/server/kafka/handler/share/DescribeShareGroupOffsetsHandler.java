@@ -6,8 +6,10 @@ import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.share.ShareGroup;
 import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.group.GroupRouter;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -36,7 +38,7 @@ import java.util.function.Supplier;
 public final class DescribeShareGroupOffsetsHandler
     implements KafkaApiHandler<
         DescribeShareGroupOffsets.Request, DescribeShareGroupOffsets.Response> {
-  private final ShareGroupRequestRouter groups;
+  private final GroupRouter<ShareGroup> groups;
   private final Supplier<ClusterImage> cluster;
   private final ShareStatePersister store;
   private final PartitionHighWatermarkLookup endOffsets;
@@ -58,7 +60,7 @@ public final class DescribeShareGroupOffsetsHandler
       Supplier<ClusterImage> cluster,
       ShareStatePersister store,
       PartitionHighWatermarkLookup endOffsets) {
-    this.groups = new ShareGroupRequestRouter(shards);
+    this.groups = GroupRouter.ofShareGroups(shards);
     this.cluster = cluster;
     this.store = store;
     this.endOffsets = endOffsets;
@@ -97,7 +99,7 @@ public final class DescribeShareGroupOffsetsHandler
                 all -> describe(group.groupId(), all, entry -> outcomes.set(resultIndex, entry)),
                 partitions);
           },
-          error -> outcomes.set(resultIndex, errorResult(group.groupId(), error)));
+          (error, isOtherType) -> outcomes.set(resultIndex, errorResult(group.groupId(), error)));
     }
   }
 
@@ -211,6 +213,6 @@ public final class DescribeShareGroupOffsetsHandler
   private static DescribeShareGroupOffsets.Response.Group errorResult(
       String groupId, ErrorCode error) {
     return new DescribeShareGroupOffsets.Response.Group(
-        groupId, List.of(), error.code(), ShareGroupErrorMessages.message(groupId, error));
+        groupId, List.of(), error.code(), GroupRouter.message(groupId, error));
   }
 }

@@ -1,25 +1,29 @@
 package io.castellan.server.kafka.handler.share;
 
+import static io.castellan.server.kafka.handler.group.HeartbeatChecks.expect;
+import static io.castellan.server.kafka.handler.group.HeartbeatChecks.expectNotBlank;
+
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ShareGroupHeartbeat;
+import io.castellan.kafka.protocol.message.ShareGroupHeartbeat.Response.Assignment;
+import io.castellan.kafka.protocol.message.ShareGroupHeartbeat.Response.TopicPartitions;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
+import io.castellan.server.kafka.group.common.GroupException;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
+import io.castellan.server.kafka.group.share.ShareGroup;
 import io.castellan.server.kafka.group.share.ShareHeartbeatRequest;
-import io.castellan.server.kafka.group.share.ShareHeartbeatResult;
 import io.castellan.server.kafka.handler.GroupMemberMetadataSizeLimit;
+import io.castellan.server.kafka.handler.group.GroupRouter;
+import io.castellan.server.kafka.handler.group.HeartbeatChecks;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
-import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Consumer;
 
 /**
  * Handles ShareGroupHeartbeat: a share group member joins, stays alive or leaves, and receives its
@@ -29,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ShareGroupHeartbeatHandler
     implements KafkaApiHandler<ShareGroupHeartbeat.Request, ShareGroupHeartbeat.Response> {
-  private final ShareGroupRequestRouter groups;
+  private final GroupRouter<ShareGroup> groups;
 
   public ShareGroupHeartbeatHandler(CoordinatorRouter<GroupCoordinatorShard> shards) {
-    this.groups = new ShareGroupRequestRouter(shards);
+    this.groups = GroupRouter.ofShareGroups(shards);
   }
 
   @Override
@@ -40,9 +44,13 @@ public final class ShareGroupHeartbeatHandler
       RequestContext context,
       ShareGroupHeartbeat.Request request,
       KafkaRequestResponder<ShareGroupHeartbeat.Response> responder) {
-    ShareHeartbeatResult rejection = authorizeAndValidate(context, request);
-    if (rejection != null) {
-      responder.send(encode(rejection));
+    Consumer<HeartbeatResult> respond = result -> responder.send(encode(result));
+    try {
+      HeartbeatChecks.authorizeGroup(context, request.groupId());
+      HeartbeatChecks.authorizeTopics(context, request.subscribedTopicNames());
+      validate(request);
+    } catch (GroupException e) {
+      respond.accept(HeartbeatResult.forError(e));
       return;
     }
     ShareHeartbeatRequest heartbeat =
@@ -56,66 +64,37 @@ public final class ShareGroupHeartbeatHandler
     context.releaseFrame();
     groups.submit(
         request.groupId(),
-        request.memberEpoch() == 0,
-        (group, nowMs, out) ->
-            group.heartbeat(heartbeat, result -> responder.send(encode(result)), nowMs, out),
-        error ->
-            responder.send(
-                encode(
-                    ShareHeartbeatResult.forError(
-                        error,
-                        error == ErrorCode.GROUP_ID_NOT_FOUND
-                            ? (request.memberEpoch() < 0 ? "Group " : "Share group ")
-                                + request.groupId()
-                                + " not found."
-                            : null))));
+        request.memberEpoch() == MemberAssignment.JOIN_EPOCH,
+        (group, nowMs, out) -> group.heartbeat(heartbeat, respond, nowMs, out),
+        (error, isOtherType) -> {
+          String message =
+              error == ErrorCode.GROUP_ID_NOT_FOUND && request.memberEpoch() >= 0
+                  ? "Share group " + request.groupId() + " not found."
+                  : GroupRouter.message(request.groupId(), error);
+          respond.accept(HeartbeatResult.forError(new GroupException(error, message)));
+        });
   }
 
-  private static @Nullable ShareHeartbeatResult authorizeAndValidate(
-      RequestContext context, ShareGroupHeartbeat.Request request) {
-    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
-      return ShareHeartbeatResult.forError(ErrorCode.GROUP_AUTHORIZATION_FAILED, null);
-    }
+  /** Validates the fields that do not depend on the group's state. */
+  public static void validate(ShareGroupHeartbeat.Request request) throws GroupException {
+    expectNotBlank("MemberId", request.memberId());
+    expectNotBlank("GroupId", request.groupId());
+    expectNotBlank("RackId", request.rackId());
+    expect(request.memberEpoch() >= -1, "MemberEpoch is invalid.");
     List<String> topics = request.subscribedTopicNames();
-    if (topics != null) {
-      for (String topic : topics) {
-        if (!context.authorizeTopic(KafkaAclOperation.DESCRIBE, topic)) {
-          return ShareHeartbeatResult.forError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null);
-        }
-      }
-    }
-    String problem = validate(request);
-    return problem == null
-        ? null
-        : ShareHeartbeatResult.forError(ErrorCode.INVALID_REQUEST, problem);
-  }
-
-  /**
-   * Returns the error message for a request that is invalid regardless of the group's state, or
-   * null.
-   */
-  public static @Nullable String validate(ShareGroupHeartbeat.Request request) {
-    String rack = request.rackId();
-    if (request.memberId().isBlank()) {
-      return "MemberId can't be empty.";
-    }
-    if (request.groupId().isBlank()) {
-      return "GroupId can't be empty.";
-    }
-    if (rack != null && rack.isBlank()) {
-      return "RackId can't be empty.";
-    }
-    if (request.memberEpoch() < -1) {
-      return "MemberEpoch is invalid.";
-    }
-    List<String> topics = request.subscribedTopicNames();
-    return request.memberEpoch() == 0 && (topics == null || topics.isEmpty())
-        ? "SubscribedTopicNames must be set in first request."
-        : GroupMemberMetadataSizeLimit.checkLimit(
+    expect(
+        request.memberEpoch() != MemberAssignment.JOIN_EPOCH
+            || (topics != null && !topics.isEmpty()),
+        "SubscribedTopicNames must be set in first request.");
+    String sizeError =
+        GroupMemberMetadataSizeLimit.checkLimit(
             "Subscription", GroupMemberMetadataSizeLimit.ofNames(topics));
+    if (sizeError != null) {
+      throw new GroupException(ErrorCode.INVALID_REQUEST, sizeError);
+    }
   }
 
-  private static ShareGroupHeartbeat.Response encode(ShareHeartbeatResult result) {
+  private static ShareGroupHeartbeat.Response encode(HeartbeatResult result) {
     Set<TopicIdPartition> assignment = result.assignment();
     return new ShareGroupHeartbeat.Response(
         0,
@@ -126,23 +105,6 @@ public final class ShareGroupHeartbeatHandler
         result.heartbeatIntervalMs(),
         assignment == null
             ? null
-            : new ShareGroupHeartbeat.Response.Assignment(
-                byTopic(assignment).entrySet().stream()
-                    .map(
-                        topic ->
-                            new ShareGroupHeartbeat.Response.TopicPartitions(
-                                topic.getKey(), topic.getValue()))
-                    .toList()));
-  }
-
-  /** Returns the sorted partition indexes of each topic. */
-  static Map<Uuid, List<Integer>> byTopic(Set<TopicIdPartition> partitions) {
-    Map<Uuid, List<Integer>> byTopic = new TreeMap<>();
-    for (TopicIdPartition partition : new TreeSet<>(partitions)) {
-      byTopic
-          .computeIfAbsent(partition.topicId(), id -> new ArrayList<>())
-          .add(partition.partition());
-    }
-    return byTopic;
+            : new Assignment(TopicIdPartition.byTopic(assignment, TopicPartitions::new)));
   }
 }

@@ -3,9 +3,8 @@ package io.castellan.server.kafka.group.common;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,10 +15,16 @@ import org.junit.jupiter.api.Test;
 class GroupStateWriteQueueTest {
   private final GroupStateWriteQueue writeQueue =
       new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {});
-  private final LogBackedGroupMetadataMap<String, String> table =
-      new LogBackedGroupMetadataMap<>(
+  private final GroupTable<String> table =
+      new GroupTable<>(
+          "g",
           writeQueue,
-          (key, value) -> new CoordinatorRecord(bytes(key), value == null ? null : bytes(value)));
+          RecordType.named(
+              10,
+              ShareGroupRecord.MemberKey::new,
+              ShareGroupRecord.Member.class,
+              row -> new ShareGroupRecord.Member(null, row, "", List.of()),
+              ShareGroupRecord.Member::clientId));
   private final ArrayDeque<CoordinatorResult.Append> appends = new ArrayDeque<>();
   private final List<String> responsesSeen = new ArrayList<>();
 
@@ -94,9 +99,5 @@ class GroupStateWriteQueueTest {
   private void applyEffects(CoordinatorResult out) {
     out.responses().forEach(Runnable::run);
     appends.addAll(out.appends());
-  }
-
-  private static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
   }
 }

@@ -4,23 +4,28 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests the session and rebalance timeouts of group members. */
 class MemberTimeoutsTest {
-  private record FakeAssignment(int epoch, boolean awaitsRevocation)
-      implements MemberTimeouts.Assignment {}
+  private static final MemberAssignment<String> STABLE = MemberAssignment.stable(1, 0, Map.of());
+  private static final MemberAssignment<String> REVOKING =
+      STABLE.revoking(1, Map.of(), Map.of("p", 1));
 
-  private static final FakeAssignment STABLE = new FakeAssignment(1, false);
-  private static final FakeAssignment REVOKING = new FakeAssignment(1, true);
-
-  private final LogBackedGroupMetadataMap<String, String> members =
-      new LogBackedGroupMetadataMap<>(
+  private final GroupTable<String> members =
+      new GroupTable<>(
+          "g",
           new GroupStateWriteQueue(nowMs -> {}, (nowMs, out) -> {}),
-          (memberId, row) -> new CoordinatorRecord(new byte[0], null));
+          RecordType.named(
+              10,
+              ShareGroupRecord.MemberKey::new,
+              ShareGroupRecord.Member.class,
+              row -> new ShareGroupRecord.Member(null, row, "", List.of()),
+              ShareGroupRecord.Member::clientId));
   private final MemberTimeouts timeouts = new MemberTimeouts(members);
 
   private void join(String memberId, long sessionDeadlineMs) {
@@ -56,13 +61,11 @@ class MemberTimeoutsTest {
   void timedOutMemberIsNotRemovedIfItHeartbeatsOrLeavesFirst() {
     List.of("left", "renewed", "silent").forEach(memberId -> join(memberId, 100));
     List<String> removed = new ArrayList<>();
-    GroupCoordinatorOperation expiry =
-        new MemberExpiryOperation(
-            timeouts, timeouts.pollExpired(100), (id, nowMs) -> removed.add(id), () -> {});
+    List<String> expired = timeouts.pollExpired(100);
     members.load("left", null);
     timeouts.renewSession("renewed", 10_000);
 
-    expiry.apply(110);
+    timeouts.removeExpired(expired, removed::add);
 
     assertEquals(List.of("silent"), removed);
   }

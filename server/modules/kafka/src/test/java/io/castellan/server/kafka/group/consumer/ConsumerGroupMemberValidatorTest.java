@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -25,7 +26,7 @@ class ConsumerGroupMemberValidatorTest {
     simulator.failOver();
     fixture.join("a", null);
     fixture.join("b", "i");
-    fixture.heartbeat("b", "i", ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH);
+    fixture.heartbeat("b", "i", MemberAssignment.STATIC_LEAVE_EPOCH);
 
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, fixture.join("c", null).error());
     assertEquals(ErrorCode.GROUP_MAX_SIZE_REACHED, fixture.join("c", "j").error());

@@ -15,6 +15,7 @@ import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -183,7 +184,7 @@ class ConsumerGroupScalabilityTest {
       applyEffects(out);
     }
 
-    private void onResponse(String member, ConsumerHeartbeatResult response) {
+    private void onResponse(String member, HeartbeatResult response) {
       heartbeats++;
       assertEquals(ErrorCode.NONE, response.error());
       epochs.put(member, response.epoch());

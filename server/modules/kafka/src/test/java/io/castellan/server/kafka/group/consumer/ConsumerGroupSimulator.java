@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
@@ -25,9 +24,10 @@ import io.castellan.server.kafka.group.classic.PersistedClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.GroupRecordSerde;
+import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.group.common.TopicIdPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -356,23 +356,20 @@ final class ConsumerGroupSimulator {
   private static CoordinatorRecord withoutRevocations(CoordinatorRecord record) {
     byte[] value = record.value();
     if (value == null
-        || ByteBuffer.wrap(record.key()).getShort() != ConsumerGroupRecordSerde.CURRENT) {
+        || ByteBuffer.wrap(record.key()).getShort() != ConsumerGroupRecords.CURRENT.keyVersion()) {
       return record;
     }
-    ConsumerMemberAssignment current =
-        ConsumerGroupRecordSerde.current(
-            GroupRecordSerde.read(
-                ConsumerGroupCurrentMemberAssignmentRecord.Value.class,
-                Unpooled.wrappedBuffer(value)));
-    ConsumerMemberAssignment mutated =
-        new ConsumerMemberAssignment(
+    MemberAssignment<TopicIdPartition> current =
+        ConsumerGroupRecords.CURRENT.read().apply(Unpooled.wrappedBuffer(value));
+    MemberAssignment<TopicIdPartition> mutated =
+        new MemberAssignment<>(
             current.epoch(),
             current.previousEpoch(),
             current.state(),
             current.assigned(),
             Map.of());
     return new CoordinatorRecord(
-        record.key(), ConsumerGroupRecordSerde.current("", "", mutated).value());
+        record.key(), ConsumerGroupRecords.CURRENT.record("", "", mutated).value());
   }
 
   /** Fails over to a new coordinator. A random prefix of the in-flight appends reaches the log. */
@@ -408,10 +405,7 @@ final class ConsumerGroupSimulator {
     ConsumerGroup group = group();
     return group == null
         ? "no group"
-        : group.stateAsString()
-            + " "
-            + DescribedConsumerGroup.of(group.tables, "", "")
-            + image.topics();
+        : group.stateAsString() + " " + group.describe() + image.topics();
   }
 
   boolean isIdle() {
@@ -429,11 +423,11 @@ final class ConsumerGroupSimulator {
     written = false;
     GroupCoordinatorShard reloaded = load(new CoordinatorResult());
     Group current = anyGroup();
-    if (current instanceof ConsumerGroup group && group.isConsistentWithLog()) {
+    if (current instanceof ConsumerGroup group && group.writeQueue.isConsistentWithLog()) {
       assertEquals(
-          Set.copyOf(group.tables.records()),
+          Set.copyOf(group.records()),
           reloaded.group(GROUP) instanceof ConsumerGroup stored
-              ? Set.copyOf(stored.tables.records())
+              ? Set.copyOf(stored.records())
               : Set.of());
     }
     if (current instanceof ClassicGroup group && group.state() == ClassicGroupState.STABLE) {

@@ -26,7 +26,7 @@ class ConsumerOffsetEpochValidatorTest {
       member.step();
       simulator.step();
     }
-    int epoch = requireNonNull(simulator.group()).tables.current("m").epoch();
+    int epoch = requireNonNull(simulator.group()).current("m").epoch();
 
     assertEquals(ErrorCode.NONE, commit(epoch, true, false));
     assertEquals(ErrorCode.ILLEGAL_GENERATION, commit(epoch + 1, true, false));

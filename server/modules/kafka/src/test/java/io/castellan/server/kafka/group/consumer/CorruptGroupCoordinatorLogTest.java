@@ -130,7 +130,7 @@ class CorruptGroupCoordinatorLogTest {
     if (group instanceof ConsumerGroup consumer) {
       consumer.describe(description -> {}, error -> {}, nowMs, out);
       for (Map.Entry<String, ConsumerGroupMember> member :
-          Map.copyOf(consumer.tables.members.rows()).entrySet()) {
+          Map.copyOf(consumer.members.rows()).entrySet()) {
         if (round < 10) {
           heartbeat(shard, group.id(), member.getKey(), consumer, nowMs, out);
         }
@@ -150,7 +150,7 @@ class CorruptGroupCoordinatorLogTest {
     ConsumerHeartbeatRequest request =
         new ConsumerHeartbeatRequest(
             memberId,
-            existingGroup == null ? 0 : existingGroup.tables.current(memberId).epoch(),
+            existingGroup == null ? 0 : existingGroup.current(memberId).epoch(),
             null,
             null,
             "c",
@@ -159,9 +159,7 @@ class CorruptGroupCoordinatorLogTest {
             existingGroup == null ? List.of("a", "b") : null,
             null,
             null,
-            existingGroup == null
-                ? Set.of()
-                : existingGroup.tables.current(memberId).assigned().keySet(),
+            existingGroup == null ? Set.of() : existingGroup.current(memberId).assigned().keySet(),
             topic -> true);
     shard.withGroup(
         groupId,

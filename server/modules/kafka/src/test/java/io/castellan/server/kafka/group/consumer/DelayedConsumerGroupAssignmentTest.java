@@ -46,14 +46,14 @@ class DelayedConsumerGroupAssignmentTest {
     // This member joins within the assignment interval, so no new assignment is computed yet.
     fourth.step();
     simulator.advanceTime(0);
-    assertTrue(group().targetAssigner.isStale());
+    assertTrue(group().isAssignmentStale());
 
     simulator.restartWithoutTopics();
     for (int i = 0; i < 50; i++) {
       simulator.advanceTime(20);
     }
-    assertFalse(group().tables.target("m1").isEmpty());
-    assertFalse(group().tables.target("m2").isEmpty());
+    assertFalse(group().target("m1").isEmpty());
+    assertFalse(group().target("m2").isEmpty());
 
     simulator.deliverMetadata();
     runUntilStable(List.of(first, second, third, fourth));
@@ -66,11 +66,11 @@ class DelayedConsumerGroupAssignmentTest {
     SimulatedKip848Consumer first = member("m1", List.of("a"), "");
     SimulatedKip848Consumer second = member("m2", List.of("a"), "");
     runUntilStable(List.of(first));
-    long assignedMs = group().tables.targetEpoch.get().timeMs();
+    long assignedMs = group().targetEpoch.get().timeMs();
 
     runUntilStable(List.of(first, second));
 
-    long reassignedMs = group().tables.targetEpoch.get().timeMs();
+    long reassignedMs = group().targetEpoch.get().timeMs();
     assertTrue(
         reassignedMs - assignedMs >= 10_000,
         () -> "ms between assignments: " + (reassignedMs - assignedMs));
@@ -98,7 +98,7 @@ class DelayedConsumerGroupAssignmentTest {
       simulator.step();
     }
 
-    assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().tables.subscribedTopics()));
+    assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().subscribedTopics()));
   }
 
   @Test
@@ -109,12 +109,12 @@ class DelayedConsumerGroupAssignmentTest {
     runFor(List.of(slow), 5_000);
 
     runFor(List.of(slow, other), 5_000);
-    assertEquals(Set.of("b"), Set.copyOf(group().tables.subscribedTopics()));
+    assertEquals(Set.of("b"), Set.copyOf(group().subscribedTopics()));
     simulator.setPartitionCount("c", 1);
     simulator.stuckRegex = "-";
     runFor(List.of(slow, other), 120_000);
 
-    assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().tables.subscribedTopics()));
+    assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().subscribedTopics()));
   }
 
   private void runFor(List<SimulatedKip848Consumer> members, long durationMs) {

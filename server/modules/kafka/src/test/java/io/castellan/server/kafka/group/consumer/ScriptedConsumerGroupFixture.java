@@ -11,8 +11,10 @@ import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicSyncGroupResult;
 import io.castellan.server.kafka.group.classic.JoinGroupProtocol;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupRecordSerde;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.ArrayList;
 import java.util.List;
@@ -50,15 +52,15 @@ final class ScriptedConsumerGroupFixture {
     return requireNonNull(simulator.anyGroup()).kind();
   }
 
-  ConsumerHeartbeatResult join(String memberId, @Nullable String instanceId) {
+  HeartbeatResult join(String memberId, @Nullable String instanceId) {
     return heartbeat(memberId, instanceId, 0);
   }
 
-  ConsumerHeartbeatResult heartbeat(String memberId, @Nullable String instanceId, int epoch) {
+  HeartbeatResult heartbeat(String memberId, @Nullable String instanceId, int epoch) {
     return heartbeat(memberId, instanceId, epoch, Set.of());
   }
 
-  ConsumerHeartbeatResult heartbeat(
+  HeartbeatResult heartbeat(
       String memberId, @Nullable String instanceId, int epoch, Set<TopicIdPartition> owned) {
     return awaitSingleResponse(send(memberId, instanceId, epoch, owned));
   }
@@ -67,7 +69,7 @@ final class ScriptedConsumerGroupFixture {
    * Sends a heartbeat but leaves the resulting log write pending. Returns a list to which the
    * response is added when it arrives.
    */
-  List<ConsumerHeartbeatResult> send(
+  List<HeartbeatResult> send(
       String memberId, @Nullable String instanceId, int epoch, Set<TopicIdPartition> owned) {
     ConsumerHeartbeatRequest request =
         new ConsumerHeartbeatRequest(
@@ -83,7 +85,7 @@ final class ScriptedConsumerGroupFixture {
             null,
             owned,
             topic -> true);
-    List<ConsumerHeartbeatResult> responses = new ArrayList<>();
+    List<HeartbeatResult> responses = new ArrayList<>();
     simulator.withShard(
         (shard, out) ->
             shard.withGroup(
@@ -92,7 +94,7 @@ final class ScriptedConsumerGroupFixture {
                 ConsumerGroup.class,
                 epoch == 0,
                 group -> group.heartbeat(request, responses::add, simulator.nowMs, out),
-                error -> responses.add(ConsumerHeartbeatResult.forError(error, null)),
+                error -> responses.add(HeartbeatResult.forError(new GroupException(error))),
                 simulator.nowMs,
                 out));
     return responses;

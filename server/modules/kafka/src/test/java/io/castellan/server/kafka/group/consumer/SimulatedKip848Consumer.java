@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group.consumer;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.HashSet;
 import java.util.List;
@@ -127,7 +128,7 @@ final class SimulatedKip848Consumer implements SimulatedGroupConsumer {
     return !simulator.faultsDisabled && simulator.random.nextInt(20) == 0;
   }
 
-  private void onResponse(ConsumerHeartbeatResult response, long sentMs) {
+  private void onResponse(HeartbeatResult response, long sentMs) {
     awaitingResponse = false;
     if (response.error() == ErrorCode.FENCED_MEMBER_EPOCH
         || response.error() == ErrorCode.UNKNOWN_MEMBER_ID) {

@@ -1,12 +1,13 @@
 package io.castellan.server.kafka.group.consumer;
 
-import static io.castellan.server.kafka.group.consumer.ConsumerMemberAssignment.LEAVE_STATIC_MEMBER_EPOCH;
+import static io.castellan.server.kafka.group.common.MemberAssignment.STATIC_LEAVE_EPOCH;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
 import io.castellan.server.kafka.group.common.GroupKind;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -24,12 +25,12 @@ class StaticMembershipTest {
       String rejoinMemberId, boolean toAnotherCoordinator) {
     int epoch = fixture.join("m", "i").epoch();
     assertEquals(
-        LEAVE_STATIC_MEMBER_EPOCH, fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH).epoch());
+        STATIC_LEAVE_EPOCH, fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH).epoch());
     if (toAnotherCoordinator) {
       simulator.failOver();
     }
 
-    ConsumerHeartbeatResult rejoined = fixture.join(rejoinMemberId, "i");
+    HeartbeatResult rejoined = fixture.join(rejoinMemberId, "i");
 
     assertEquals(epoch, rejoined.epoch());
     assertEquals(fixture.allPartitions, rejoined.assignment());
@@ -42,7 +43,7 @@ class StaticMembershipTest {
     // batch.
     fixture.send("other", null, 0, Set.of());
     fixture.send("m", "i", epoch, Set.of());
-    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH);
 
     assertEquals(ErrorCode.NONE, fixture.join("again", "i").error());
   }
@@ -63,11 +64,11 @@ class StaticMembershipTest {
   @Test
   void fencesReplacedStaticMember() {
     int epoch = fixture.join("m", "i").epoch();
-    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH);
     assertEquals(ErrorCode.FENCED_MEMBER_EPOCH, fixture.heartbeat("m", "i", epoch).error());
     fixture.join("again", "i");
 
-    for (int sentEpoch : List.of(epoch, -1, LEAVE_STATIC_MEMBER_EPOCH)) {
+    for (int sentEpoch : List.of(epoch, -1, STATIC_LEAVE_EPOCH)) {
       assertEquals(ErrorCode.FENCED_INSTANCE_ID, fixture.heartbeat("m", "i", sentEpoch).error());
       assertEquals(ErrorCode.UNKNOWN_MEMBER_ID, fixture.heartbeat("m", "other", sentEpoch).error());
     }
@@ -86,7 +87,7 @@ class StaticMembershipTest {
     int first = fixture.join("m", "i").epoch();
     int epoch = fixture.join("other", null).epoch();
     fixture.heartbeat("m", "i", first, fixture.allPartitions);
-    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH);
 
     simulator.advanceTime(ConsumerGroupSimulator.SESSION_MS - 1);
     assertEquals(2, requireNonNull(fixture.heartbeat("other", null, epoch).assignment()).size());
@@ -107,7 +108,7 @@ class StaticMembershipTest {
   @Test
   void staticMemberCanSwitchFromConsumerToClassicProtocol() {
     fixture.join("m", "i");
-    fixture.heartbeat("m", "i", LEAVE_STATIC_MEMBER_EPOCH);
+    fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH);
 
     ClassicJoinGroupResult rejoined = fixture.joinClassic("", "i");
 

@@ -10,6 +10,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupDescription;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -26,6 +28,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
@@ -43,7 +46,7 @@ class ShareGroupCoordinatorTest {
   private final ArrayDeque<Set<TopicIdPartition>> initRequests = new ArrayDeque<>();
   private final ArrayDeque<Set<TopicIdPartition>> deleteRequests = new ArrayDeque<>();
   private ClusterImage cluster = cluster();
-  private final Map<String, ShareHeartbeatResult> lastResponses = new TreeMap<>();
+  private final Map<String, HeartbeatResult> lastResponses = new TreeMap<>();
   private long nowMs = 1;
   private ShareGroup group = newGroup();
 
@@ -157,7 +160,7 @@ class ShareGroupCoordinatorTest {
   void assignsPartitionsOnlyAfterStateIsInitialized() {
     heartbeat("a", 0);
     completeAppend(ErrorCode.NONE);
-    ShareHeartbeatResult first = lastResponses.getOrDefault("a", ShareGroup.unknownMember("a"));
+    HeartbeatResult first = Objects.requireNonNull(lastResponses.get("a"));
     assertEquals(Set.of(), first.assignment());
 
     completeInitialization();
@@ -165,7 +168,7 @@ class ShareGroupCoordinatorTest {
     heartbeat("a", first.epoch());
     completeAppend(ErrorCode.NONE);
 
-    ShareHeartbeatResult second = lastResponses.getOrDefault("a", ShareGroup.unknownMember("a"));
+    HeartbeatResult second = Objects.requireNonNull(lastResponses.get("a"));
     assertTrue(second.epoch() > first.epoch());
     assertEquals(PARTITIONS, Set.copyOf(group.describe().members().get(0).assignment()).size());
   }
@@ -179,7 +182,7 @@ class ShareGroupCoordinatorTest {
       completeAppend(ErrorCode.NONE);
     }
 
-    assertEquals(Set.of("a"), replayed().tables.currentAssignments.rows().keySet());
+    assertEquals(Set.of("a"), replayed().currentAssignments.rows().keySet());
   }
 
   @Test
@@ -208,12 +211,12 @@ class ShareGroupCoordinatorTest {
 
     heartbeat("b", -1);
     completeAppend(ErrorCode.NONE);
-    assertFalse(group.tables.target("a").isEmpty());
+    assertFalse(group.target("a").isEmpty());
 
     cluster = cluster();
     heartbeat("a", epochOf("a"));
     completeAppend(ErrorCode.NONE);
-    assertEquals(PARTITIONS, group.tables.target("a").size());
+    assertEquals(PARTITIONS, group.target("a").size());
   }
 
   @Test
@@ -284,7 +287,7 @@ class ShareGroupCoordinatorTest {
     completeAppend(ErrorCode.NONE);
     Set<TopicIdPartition> all = deleteRequests.remove();
     assertEquals(PARTITIONS, all.size());
-    assertEquals(group.tables.stateMetadata.get(), replayed().tables.stateMetadata.get());
+    assertEquals(group.stateMetadata.get(), replayed().stateMetadata.get());
     completeDeletion(Set.of());
     assertEquals(List.of(ErrorCode.COORDINATOR_NOT_AVAILABLE), outcomes);
 
@@ -364,7 +367,8 @@ class ShareGroupCoordinatorTest {
         }
       }
       Set<TopicIdPartition> read = new HashSet<>();
-      for (DescribedShareGroup.Member member : group.describe().members()) {
+      for (GroupDescription.Member<ShareGroupMember, TopicIdPartition> member :
+          group.describe().members()) {
         assertFalse(member.assignment().isEmpty(), "seed " + seed);
         read.addAll(member.assignment());
       }
@@ -375,7 +379,7 @@ class ShareGroupCoordinatorTest {
               + seed
               + group.describe()
               + group.initializedPartitions()
-              + group.tables.targetAssignments.rows()
+              + group.targetAssignments.rows()
               + members
               + initRequests
               + appends);
@@ -384,7 +388,7 @@ class ShareGroupCoordinatorTest {
 
   /** Returns the member's last epoch, or 0 to rejoin after an error. */
   private int epochOf(String memberId) {
-    ShareHeartbeatResult last = lastResponses.get(memberId);
+    HeartbeatResult last = lastResponses.get(memberId);
     return last == null || last.error() != ErrorCode.NONE ? 0 : last.epoch();
   }
 }

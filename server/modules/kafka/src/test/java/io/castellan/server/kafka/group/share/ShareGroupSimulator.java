@@ -309,14 +309,13 @@ final class ShareGroupSimulator {
     if (!(shard.group(GROUP) instanceof ShareGroup group) || !group.hasRecords()) {
       return List.of();
     }
-    ShareGroupPersistentState tables = group.tables;
     return List.of(
-        tables.epoch.get(),
-        tables.targetEpoch.get(),
-        tables.stateMetadata.get(),
-        tables.members.rows(),
-        tables.targetAssignments.rows(),
-        tables.currentAssignments.rows());
+        group.groupEpoch.get(),
+        group.targetEpoch.get(),
+        group.stateMetadata.get(),
+        group.members.rows(),
+        group.targetAssignments.rows(),
+        group.currentAssignments.rows());
   }
 
   @Override

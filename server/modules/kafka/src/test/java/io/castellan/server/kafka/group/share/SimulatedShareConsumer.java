@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.group.share;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.HashSet;
 import java.util.List;
@@ -51,7 +52,7 @@ final class SimulatedShareConsumer {
     return !simulator.faultsDisabled && simulator.random.nextInt(20) == 0;
   }
 
-  private void onResponse(ShareHeartbeatResult response) {
+  private void onResponse(HeartbeatResult response) {
     if (isLost()) {
       return;
     }

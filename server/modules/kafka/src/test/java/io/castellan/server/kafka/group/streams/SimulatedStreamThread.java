@@ -3,7 +3,6 @@ package io.castellan.server.kafka.group.streams;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -157,11 +156,7 @@ final class SimulatedStreamThread {
   }
 
   private List<Request.TaskIds> tasks(StreamsTaskRole role) {
-    List<Request.TaskIds> ids = new ArrayList<>();
-    StreamsGroupRecordSerde.partitions(ownedTasks, role)
-        .forEach(
-            (subtopologyId, partitions) -> ids.add(new Request.TaskIds(subtopologyId, partitions)));
-    return ids;
+    return AssignedTask.bySubtopology(AssignedTask.setOf(ownedTasks), role, Request.TaskIds::new);
   }
 
   @Override

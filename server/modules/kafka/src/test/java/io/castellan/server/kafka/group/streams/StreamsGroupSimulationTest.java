@@ -142,19 +142,16 @@ class StreamsGroupSimulationTest {
   private static boolean hasConverged(
       StreamsGroupSimulator simulator, List<SimulatedStreamThread> live) {
     return simulator.group().stateAsString().equals("Stable")
-        && simulator.group().tables().members.rows().size() == live.size()
+        && simulator.group().members.rows().size() == live.size()
         && live.stream()
             .allMatch(
-                thread -> {
-                  Map<TaskId, StreamsTaskRole> assigned = new HashMap<>();
-                  simulator
-                      .group()
-                      .tables()
-                      .currentAssignmentOf(thread.memberId)
-                      .assigned()
-                      .forEach((task, roleAndEpoch) -> assigned.put(task, roleAndEpoch.role()));
-                  return assigned.equals(thread.ownedTasks());
-                });
+                thread ->
+                    simulator
+                        .group()
+                        .current(thread.memberId)
+                        .assigned()
+                        .keySet()
+                        .equals(AssignedTask.setOf(thread.ownedTasks())));
   }
 
   private static long countActive(List<SimulatedStreamThread> live) {

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.group.streams;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
@@ -8,6 +10,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.Group;
+import io.castellan.server.kafka.group.common.GroupTable;
 import io.castellan.server.kafka.group.common.ModernGroup;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
@@ -24,7 +27,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
@@ -293,31 +295,25 @@ final class StreamsGroupSimulator {
   void assertOneOwner() {
     Map<TaskId, String> active = new HashMap<>();
     Map<String, String> onProcess = new HashMap<>();
-    StreamsGroupPersistentState tables = group.tables();
-    tables
+    group
         .currentAssignments
         .rows()
         .forEach(
             (memberId, assignment) -> {
-              MemberMetadata member = tables.members.get(memberId);
+              MemberMetadata member = group.members.get(memberId);
               if (member == null) {
                 throw new AssertionError("Tasks are assigned to an unknown member: " + memberId);
               }
               String processId = member.processId();
-              Map<TaskId, StreamsTaskRoleAndEpoch> all = new TreeMap<>(assignment.assigned());
-              assignment
-                  .pendingRevocation()
-                  .forEach(
-                      (task, roleAndEpoch) -> {
-                        if (roleAndEpoch.role() == StreamsTaskRole.ACTIVE) {
-                          all.put(task, roleAndEpoch);
-                        } else {
-                          all.putIfAbsent(task, roleAndEpoch);
-                        }
-                      });
+              Map<TaskId, StreamsTaskRole> all = AssignedTask.roles(assignment.assigned().keySet());
+              assertEquals(assignment.assigned().size(), all.size(), "a task has two roles");
+              for (AssignedTask task : assignment.pendingRevocation().keySet()) {
+                all.merge(
+                    task.id(), task.role(), (kept, revoked) -> task.isActive() ? revoked : kept);
+              }
               all.forEach(
-                  (task, roleAndEpoch) -> {
-                    if (roleAndEpoch.role() == StreamsTaskRole.ACTIVE) {
+                  (task, role) -> {
+                    if (role == StreamsTaskRole.ACTIVE) {
                       expectNone(active.put(task, memberId), task, memberId);
                     }
                     expectNone(onProcess.put(processId + task, memberId), task, memberId);
@@ -336,8 +332,8 @@ final class StreamsGroupSimulator {
   void assertReplayMatches() {
     if (unchecked && appends.isEmpty() && !logMayDiverge && !respondBeforeCommit && !corrupted) {
       unchecked = false;
-      String inMemory = tables(group.tables());
-      String replayed = tables(replayed().tables());
+      List<Object> inMemory = tables(group);
+      List<Object> replayed = tables(replayed());
       if (!inMemory.equals(replayed)) {
         throw new AssertionError(
             "Replayed state differs\nin memory " + inMemory + "\nreplayed  " + replayed);
@@ -345,17 +341,7 @@ final class StreamsGroupSimulator {
     }
   }
 
-  private static String tables(StreamsGroupPersistentState state) {
-    return state.group.get()
-        + "\n"
-        + state.targetEpoch.get()
-        + "\n"
-        + state.topology()
-        + "\n"
-        + new TreeMap<>(state.members.rows())
-        + "\n"
-        + new TreeMap<>(state.targetAssignments.rows())
-        + "\n"
-        + new TreeMap<>(state.currentAssignments.rows());
+  private static List<Object> tables(StreamsGroup state) {
+    return state.tables().stream().<Object>map(GroupTable::rows).toList();
   }
 }

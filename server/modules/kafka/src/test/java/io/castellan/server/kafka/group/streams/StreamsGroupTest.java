@@ -12,6 +12,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.KeyValu
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TaskIds;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.group.common.GroupDescription;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.util.ArrayList;
 import java.util.List;
@@ -177,7 +178,7 @@ class StreamsGroupTest {
 
   private List<String> memberIds() {
     return simulator.group().describe().members().stream()
-        .map(DescribedStreamsGroup.Member::id)
+        .map(GroupDescription.Member::id)
         .sorted()
         .toList();
   }
@@ -301,7 +302,7 @@ class StreamsGroupTest {
 
     send(heartbeat("b", null, -1, null));
 
-    assertEquals(2, simulator.group().tables().targetOf("a").size());
+    assertEquals(2, simulator.group().target("a").size());
   }
 
   @Test
@@ -328,7 +329,7 @@ class StreamsGroupTest {
         ErrorCode.INVALID_REQUEST,
         "Topology updates are not supported yet.",
         send(join("c", null, 2)));
-    assertNull(simulator.group().tables().members.get("c"));
+    assertNull(simulator.group().members.get("c"));
   }
 
   @Test
@@ -366,7 +367,7 @@ class StreamsGroupTest {
     simulator.advanceTime(10_000);
     simulator.commitAll();
 
-    assertEquals(List.of("a"), List.copyOf(simulator.group().tables().members.rows().keySet()));
+    assertEquals(List.of("a"), List.copyOf(simulator.group().members.rows().keySet()));
 
     // Member "a" has now failed to revoke its tasks for 62 s, which exceeds its rebalance timeout.
     simulator.advanceTime(12_000);
@@ -381,7 +382,7 @@ class StreamsGroupTest {
     simulator.send(heartbeat("a", null, -1, null), response -> {});
     assertTrue(simulator.group().hasPendingMembers());
     simulator.failNextAppend();
-    assertEquals(1, simulator.group().tables().members.rows().size());
+    assertEquals(1, simulator.group().members.rows().size());
 
     simulator.advanceTime(2_000);
     simulator.commitAll();
@@ -397,7 +398,7 @@ class StreamsGroupTest {
     simulator.failNextAppend();
     simulator.advanceTime(20_000);
     simulator.commitAll();
-    assertEquals(List.of("a"), List.copyOf(simulator.group().tables().members.rows().keySet()));
+    assertEquals(List.of("a"), List.copyOf(simulator.group().members.rows().keySet()));
 
     simulator.advanceTime(30_000);
     simulator.commitAll();

@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.CopartitionGroup;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Subtopology;
+import io.castellan.server.kafka.group.common.GroupException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Test;
  */
 class StreamsInternalTopicPlannerTest {
   private static ConfiguredTopology configure(
-      Map<String, Integer> topics, Subtopology... subtopologies) throws StreamsGroupException {
+      Map<String, Integer> topics, Subtopology... subtopologies) throws GroupException {
     Request request =
         new Request(
             "g",
@@ -60,7 +61,7 @@ class StreamsInternalTopicPlannerTest {
   }
 
   @Test
-  void internalTopicsInheritUpstreamPartitionCount() throws StreamsGroupException {
+  void internalTopicsInheritUpstreamPartitionCount() throws GroupException {
     Subtopology counter =
         subtopology("1", List.of(), List.of(topic("by-word", 0)), List.of(), List.of("counts"));
 
@@ -85,7 +86,7 @@ class StreamsInternalTopicPlannerTest {
   }
 
   @Test
-  void listsAtMostThreeMissingSourceTopics() throws StreamsGroupException {
+  void listsAtMostThreeMissingSourceTopics() throws GroupException {
     ConfiguredTopology configured =
         configure(
             Map.of("c", 1),
@@ -101,7 +102,7 @@ class StreamsInternalTopicPlannerTest {
   }
 
   @Test
-  void copartitionedSourcesNeedEqualPartitionCounts() throws StreamsGroupException {
+  void copartitionedSourcesNeedEqualPartitionCounts() throws GroupException {
     Subtopology join =
         subtopology(
             "0",
@@ -120,7 +121,7 @@ class StreamsInternalTopicPlannerTest {
   }
 
   @Test
-  void repartitionTopicGetsPartitionCountOfCopartitionedSourceTopic() throws StreamsGroupException {
+  void repartitionTopicGetsPartitionCountOfCopartitionedSourceTopic() throws GroupException {
     Subtopology join =
         subtopology(
             "1",
@@ -149,7 +150,7 @@ class StreamsInternalTopicPlannerTest {
 
   @Test
   void copartitionedRepartitionTopicsAdoptExplicitlyConfiguredPartitionCount()
-      throws StreamsGroupException {
+      throws GroupException {
     CopartitionGroup all = copartitionGroup(List.of(), List.of((short) 0, (short) 1, (short) 2));
     Map<String, Integer> topics = Map.of("in", 6);
     Subtopology writer = writer("in", "x", "y", "z");
@@ -175,7 +176,7 @@ class StreamsInternalTopicPlannerTest {
   }
 
   @Test
-  void repartitionTopicGetsPartitionCountOfLargestUpstreamTopic() throws StreamsGroupException {
+  void repartitionTopicGetsPartitionCountOfLargestUpstreamTopic() throws GroupException {
     Subtopology last = subtopology("0", List.of(), List.of(topic("c", 0)), List.of(), List.of());
     Subtopology middle =
         subtopology("1", List.of("small"), List.of(topic("b", 0)), List.of("c"), List.of());
@@ -189,7 +190,7 @@ class StreamsInternalTopicPlannerTest {
   }
 
   @Test
-  void reportsExistingInternalTopicWithWrongPartitionCount() throws StreamsGroupException {
+  void reportsExistingInternalTopicWithWrongPartitionCount() throws GroupException {
     ConfiguredTopology configured =
         configure(
             Map.of("in", 2, "store", 5),
@@ -224,9 +225,9 @@ class StreamsInternalTopicPlannerTest {
   }
 
   private static String errorMessage(Subtopology... subtopologies) {
-    StreamsGroupException rejection =
-        assertThrows(StreamsGroupException.class, () -> configure(Map.of("in", 1), subtopologies));
+    GroupException rejection =
+        assertThrows(GroupException.class, () -> configure(Map.of("in", 1), subtopologies));
     assertEquals(ErrorCode.STREAMS_INVALID_TOPOLOGY, rejection.code());
-    return rejection.errorMessage();
+    return Objects.requireNonNull(rejection.getMessage());
   }
 }

@@ -1,8 +1,6 @@
 package io.castellan.server.kafka.handler.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertNotNull;
-import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.castellan.kafka.protocol.ErrorCode;
@@ -12,7 +10,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TopicInfo;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Topology;
-import io.castellan.server.kafka.group.streams.StreamsGroupException;
+import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.handler.share.ShareGroupHeartbeatHandler;
 import java.util.Collections;
 import java.util.List;
@@ -25,32 +23,28 @@ class GroupHeartbeatSizeLimitTest {
   }
 
   @Test
-  void rejectsOversizedConsumerGroupSubscription() {
-    assertNull(ConsumerHeartbeatRequestValidator.validate(join(List.of("t")), 1));
-    assertNotNull(
-        ConsumerHeartbeatRequestValidator.validate(
-            join(Collections.nCopies(20_000, "a-long-topic-name")), 1));
+  void rejectsOversizedConsumerGroupSubscription() throws GroupException {
+    ConsumerGroupHeartbeatHandler.validate(join(List.of("t")), 1);
+    assertThrows(GroupException.class, () -> ConsumerGroupHeartbeatHandler.validate(join(Collections.nCopies(20_000, "a-long-topic-name")), 1));
   }
 
   @Test
-  void rejectsOversizedShareGroupSubscription() {
-    assertNull(ShareGroupHeartbeatHandler.validate(share(List.of("t"))));
-    assertNotNull(
-        ShareGroupHeartbeatHandler.validate(
-            share(Collections.nCopies(20_000, "a-long-topic-name"))));
+  void rejectsOversizedShareGroupSubscription() throws GroupException {
+    ShareGroupHeartbeatHandler.validate(share(List.of("t")));
+    assertThrows(GroupException.class, () -> ShareGroupHeartbeatHandler.validate(share(Collections.nCopies(20_000, "a-long-topic-name"))));
   }
 
-  private static ShareGroupHeartbeat.Request share(List<String> topics) {
+private static ShareGroupHeartbeat.Request share(List<String> topics) {
     return new ShareGroupHeartbeat.Request("g", "m", 0, null, topics);
   }
 
   @Test
-  void rejectsOversizedStreamsTopology() throws StreamsGroupException {
+  void rejectsOversizedStreamsTopology() throws GroupException {
     StreamsHeartbeatRequestValidator.checkSize(streams(1));
     assertEquals(
         ErrorCode.STREAMS_INVALID_TOPOLOGY,
         assertThrows(
-                StreamsGroupException.class,
+                GroupException.class,
                 () -> StreamsHeartbeatRequestValidator.checkSize(streams(20_000)))
             .code());
   }

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.group.consumer;
+package io.castellan.server.kafka.group.common;
 
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -12,7 +12,7 @@ import java.util.Set;
  * <p>Rack names are not hashed. An offline broker's rack is unknown, so hashing them would trigger
  * a new assignment whenever a broker goes offline.
  */
-final class TopicMetadataHash {
+public final class TopicMetadataHash {
   private static final long FACTOR = 0x9E3779B97F4A7C15L;
 
   private TopicMetadataHash() {}
@@ -23,9 +23,21 @@ final class TopicMetadataHash {
    *
    * @param names the topic names, in a deterministic order
    */
-  static long of(Set<String> names, ClusterImage image) {
-    boolean racksKnown = PartitionRackLookup.anyBrokerHasRack(image);
-    long hash = 0;
+  public static long ofConsumer(Set<String> names, ClusterImage image) {
+    return of(0, names, image, anyBrokerHasRack(image));
+  }
+
+  /** Returns the hash for a share group, whose assignor ignores racks. */
+  public static long ofShare(Set<String> names, ClusterImage image) {
+    return of(1, names, image, false);
+  }
+
+  public static boolean anyBrokerHasRack(ClusterImage image) {
+    return image.brokers().values().stream().anyMatch(broker -> broker.rack() != null);
+  }
+
+  private static long of(long seed, Set<String> names, ClusterImage image, boolean racksKnown) {
+    long hash = seed;
     for (String name : names) {
       TopicImage topic = image.topic(name);
       if (topic != null) {

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.group.common;
 
 import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
+import io.netty.buffer.ByteBuf;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -14,54 +15,50 @@ import org.jspecify.annotations.Nullable;
  * Each put or remove is written to the log, and is undone if the write fails. Log replay updates
  * the map without writing. Owned by its group.
  *
- * @param <K> the entry's key within the group
  * @param <V> an immutable value
  */
-public final class LogBackedGroupMetadataMap<K, V> {
-
-  /** Converts a map entry to its log record. */
-  public interface RowSerializer<K, V> {
-    /** Returns the log record for a map entry, or its tombstone if the value is null. */
-    CoordinatorRecord record(K key, @Nullable V value);
-  }
-
+public sealed class GroupTable<V> permits GroupField {
   /** A listener for changes to the map's entries, used to keep derived indexes up to date. */
-  public interface ChangeListener<K, V> {
+  interface ChangeListener<V> {
     /** Called whenever a map entry changes, including during log replay and rollback. */
-    void onChange(K key, @Nullable V before, @Nullable V after);
+    void onChange(String key, @Nullable V before, @Nullable V after);
   }
 
   /** The entry in the map, and in the group's indexes and timers. */
   private static final int ROW_BYTES = 80;
 
-  private final GroupStateWriteQueue writeQueue;
-  private final RowSerializer<K, V> serializer;
-  private final ChangeListener<K, V> listener;
-  private final Map<K, V> rows = new HashMap<>();
+  /** The key of the only entry of a type that is {@link RecordType#perGroup}. */
+  static final String NO_NAME = "";
 
-  /** Creates an empty map without a change listener. */
-  public LogBackedGroupMetadataMap(
-      GroupStateWriteQueue writeQueue, RowSerializer<K, V> serializer) {
-    this(writeQueue, serializer, (key, before, after) -> {});
+  final RecordType<V> type;
+  private final String groupId;
+  private final GroupStateWriteQueue writeQueue;
+  private final ChangeListener<V> listener;
+  private final Map<String, V> rows = new HashMap<>();
+  private long heapBytes;
+
+  public GroupTable(String groupId, GroupStateWriteQueue writeQueue, RecordType<V> type) {
+    this(groupId, writeQueue, type, (key, before, after) -> {});
   }
 
-  /** Creates an empty map that reports its changes to the listener. */
-  public LogBackedGroupMetadataMap(
+  GroupTable(
+      String groupId,
       GroupStateWriteQueue writeQueue,
-      RowSerializer<K, V> serializer,
-      ChangeListener<K, V> listener) {
+      RecordType<V> type,
+      ChangeListener<V> listener) {
+    this.groupId = groupId;
     this.writeQueue = writeQueue;
-    this.serializer = serializer;
+    this.type = type;
     this.listener = listener;
   }
 
   /** Returns the value of a key, or null. */
-  public @Nullable V get(K key) {
+  public @Nullable V get(String key) {
     return rows.get(key);
   }
 
   /** Returns an unmodifiable live view of all entries. */
-  public Map<K, V> rows() {
+  public Map<String, V> rows() {
     return Collections.unmodifiableMap(rows);
   }
 
@@ -71,27 +68,27 @@ public final class LogBackedGroupMetadataMap<K, V> {
   }
 
   /** Sets a key's value and writes it to the log, unless it is unchanged. */
-  public void put(K key, V value) {
+  public void put(String key, V value) {
     if (!value.equals(rows.get(key))) {
       write(key, value);
     }
   }
 
   /** Removes a key and writes its tombstone to the log, if the key is present. */
-  public void remove(K key) {
+  public void remove(String key) {
     if (rows.containsKey(key)) {
       write(key, null);
     }
   }
 
-  private void write(K key, @Nullable V value) {
+  private void write(String key, @Nullable V value) {
     V before = rows.get(key);
     load(key, value);
     writeQueue.recordChange(
-        serializer.record(key, value),
+        type.record(groupId, key, value),
         () -> {
           load(key, before);
-          return serializer.record(key, before);
+          return type.record(groupId, key, before);
         });
   }
 
@@ -99,15 +96,18 @@ public final class LogBackedGroupMetadataMap<K, V> {
    * Sets a key's value in memory only, without writing to the log. Used during log replay and
    * rollback.
    */
-  public void load(K key, @Nullable V value) {
+  void load(String key, @Nullable V value) {
     V before = value == null ? rows.remove(key) : rows.put(key, value);
-    long growth = bytes(key, value) - bytes(key, before);
-    if (LogBackedGroupMetadataField.ROW.equals(key)) {
-      writeQueue.fieldBytes += growth;
-    } else {
-      writeQueue.rowBytes += growth;
-    }
+    heapBytes += bytes(key, value) - bytes(key, before);
     listener.onChange(key, before, value);
+  }
+
+  void replay(String name, @Nullable ByteBuf value) {
+    load(type.perGroup() ? NO_NAME : name, value == null ? null : type.read().apply(value));
+  }
+
+  public long heapBytes() {
+    return heapBytes;
   }
 
   /**
@@ -116,26 +116,26 @@ public final class LogBackedGroupMetadataMap<K, V> {
    *
    * @param replacedKey the key of the entry that the value replaces, if there is one
    */
-  public long growth(K replacedKey, K key, V value) {
+  public long growth(String replacedKey, String key, V value) {
     V before = rows.get(replacedKey);
     return value.equals(before) ? 0 : Math.max(1, bytes(key, value) - bytes(replacedKey, before));
   }
 
-  private long bytes(K key, @Nullable V value) {
+  private long bytes(String key, @Nullable V value) {
     return value == null ? 0 : ROW_BYTES + HeapSize.of(key) + HeapSize.of(value);
   }
 
   /** Returns a log record for each entry of the map. */
   public List<CoordinatorRecord> records() {
     List<CoordinatorRecord> records = new ArrayList<>();
-    rows.forEach((key, value) -> records.add(serializer.record(key, value)));
+    rows.forEach((key, value) -> records.add(type.record(groupId, key, value)));
     return records;
   }
 
   /** Returns a tombstone for each entry of the map. */
-  public List<CoordinatorRecord> tombstones() {
+  List<CoordinatorRecord> tombstones() {
     List<CoordinatorRecord> tombstones = new ArrayList<>();
-    rows.keySet().forEach(key -> tombstones.add(serializer.record(key, null)));
+    rows.keySet().forEach(key -> tombstones.add(type.record(groupId, key, null)));
     return tombstones;
   }
 }
