@@ -1,24 +1,16 @@
 package io.castellan.server.kafka.handler.group;
 
-import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.OffsetCommit;
-import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
-import io.castellan.server.kafka.handler.TopicNameOrId;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.lane.Clock;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -68,63 +60,38 @@ public final class OffsetCommitHandler
       return;
     }
     boolean byId = context.version() >= IDS_SINCE;
-    ClusterImage image = cluster.get();
+    OffsetCommitBatch batch =
+        new OffsetCommitBatch(context, cluster.get(), byId, request.groupId(), null);
     long nowMs = clock.wallClockMs();
-    List<ErrorCode> errors = new ArrayList<>();
-    List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
     for (OffsetCommit.Request.Topic topic : request.topics()) {
-      TopicNameOrId topicRef = TopicNameOrId.of(image, byId, topic.name(), topic.topicId());
-      ErrorCode authorizationError = authorize(context, request.groupId(), topicRef);
-      for (OffsetCommit.Request.Partition partition : topic.partitions()) {
-        ErrorCode error =
-            authorizationError == ErrorCode.NONE
-                ? topicRef.check(image, partition.partitionIndex())
-                : authorizationError;
-        errors.add(error);
-        if (error == ErrorCode.NONE) {
-          offsets.add(
-              new CommitOffsetsRequest.Offset(
-                  new TopicPartition(topicRef.nameOrEmpty(), partition.partitionIndex()),
-                  toCommittedOffset(partition, request.retentionTimeMs(), nowMs)));
-        }
-      }
+      batch.addTopic(
+          topic.name(),
+          topic.topicId(),
+          topic.partitions(),
+          OffsetCommit.Request.Partition::partitionIndex,
+          partition -> toCommittedOffset(partition, request.retentionTimeMs(), nowMs));
     }
-    if (offsets.isEmpty() && errors.contains(ErrorCode.GROUP_AUTHORIZATION_FAILED)) {
-      responder.send(encode(request, errors));
+    Runnable respond = () -> responder.send(encode(batch));
+    if (batch.isEmpty() && batch.isGroupDenied()) {
+      respond.run();
       return;
     }
-    CommitOffsetsRequest commit =
-        new CommitOffsetsRequest(
-            new OffsetCommitterIdentity(
-                request.memberId(),
-                request.groupInstanceId(),
-                request.generationIdOrMemberEpoch(),
-                false,
-                context.version() >= EPOCHS_SINCE),
-            null,
-            offsets);
-    groups.submitBrief(
-        request.groupId(),
-        (shard, shardNowMs, out) ->
-            shard.commit(
-                request.groupId(),
-                commit,
-                committed -> responder.send(encode(request, merge(errors, committed))),
-                shardNowMs,
-                out),
-        error ->
-            responder.send(
-                encode(request, merge(errors, Collections.nCopies(offsets.size(), error)))));
-  }
-
-  private static ErrorCode authorize(RequestContext context, String groupId, TopicNameOrId topic) {
-    if (!context.authorizeGroup(KafkaAclOperation.READ, groupId)) {
-      return ErrorCode.GROUP_AUTHORIZATION_FAILED;
-    }
-    String name = topic.name();
-    return name == null || context.authorizeTopic(KafkaAclOperation.READ, name)
-        ? ErrorCode.NONE
-        : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    OffsetCommitterIdentity committer =
+        new OffsetCommitterIdentity(
+            request.memberId(),
+            request.groupInstanceId(),
+            request.generationIdOrMemberEpoch(),
+            false,
+            context.version() >= EPOCHS_SINCE);
+    batch.commit(
+        groups,
+        committer,
+        null,
+        respond,
+        error -> {
+          batch.fail(error);
+          respond.run();
+        });
   }
 
   private static CommittedOffset toCommittedOffset(
@@ -139,32 +106,8 @@ public final class OffsetCommitHandler
         retentionTimeMs == UNSET ? UNSET : commitTimeMs + retentionTimeMs);
   }
 
-  /**
-   * Returns one error code per partition: the validation error if there is one, and otherwise the
-   * group coordinator's result for the commit.
-   */
-  public static List<ErrorCode> merge(List<ErrorCode> checked, List<ErrorCode> committed) {
-    List<ErrorCode> merged = new ArrayList<>(checked.size());
-    int next = 0;
-    for (ErrorCode error : checked) {
-      merged.add(error == ErrorCode.NONE ? committed.get(next++) : error);
-    }
-    return merged;
-  }
-
-  private static OffsetCommit.Response encode(
-      OffsetCommit.Request request, List<ErrorCode> errors) {
-    List<OffsetCommit.Response.Topic> topics = new ArrayList<>();
-    int next = 0;
-    for (OffsetCommit.Request.Topic topic : request.topics()) {
-      List<OffsetCommit.Response.Partition> partitions = new ArrayList<>();
-      for (OffsetCommit.Request.Partition partition : topic.partitions()) {
-        partitions.add(
-            new OffsetCommit.Response.Partition(
-                partition.partitionIndex(), errors.get(next++).code()));
-      }
-      topics.add(new OffsetCommit.Response.Topic(topic.name(), topic.topicId(), partitions));
-    }
-    return new OffsetCommit.Response(0, topics);
+  private static OffsetCommit.Response encode(OffsetCommitBatch batch) {
+    return new OffsetCommit.Response(
+        0, batch.results(OffsetCommit.Response.Partition::new, OffsetCommit.Response.Topic::new));
   }
 }

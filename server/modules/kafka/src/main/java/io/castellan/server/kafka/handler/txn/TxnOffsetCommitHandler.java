@@ -5,26 +5,20 @@ import io.castellan.kafka.protocol.message.TxnOffsetCommit;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.handler.LegacyTransactionErrorMapper;
-import io.castellan.server.kafka.handler.TopicNameOrId;
-import io.castellan.server.kafka.handler.group.OffsetCommitHandler;
+import io.castellan.server.kafka.handler.group.OffsetCommitBatch;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
 import io.castellan.server.lane.Clock;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -81,51 +75,41 @@ public final class TxnOffsetCommitHandler
       KafkaRequestResponder<TxnOffsetCommit.Response> responder) {
     boolean byId = context.version() >= IDS_SINCE;
     ClusterImage image = cluster.get();
+    OffsetCommitBatch batch =
+        new OffsetCommitBatch(context, image, byId, request.groupId(), request.transactionalId());
     long nowMs = clock.wallClockMs();
-    List<ErrorCode> errors = new ArrayList<>();
-    List<CommitOffsetsRequest.Offset> offsets = new ArrayList<>();
     for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
-      TopicNameOrId topicRef = TopicNameOrId.of(image, byId, topic.name(), topic.topicId());
-      ErrorCode authorizationError = authorize(context, request, topicRef);
-      for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
-        ErrorCode error =
-            authorizationError == ErrorCode.NONE
-                ? topicRef.check(image, partition.partitionIndex())
-                : authorizationError;
-        errors.add(error);
-        if (error == ErrorCode.NONE) {
-          offsets.add(
-              new CommitOffsetsRequest.Offset(
-                  new TopicPartition(topicRef.nameOrEmpty(), partition.partitionIndex()),
-                  toCommittedOffset(partition, nowMs)));
-        }
-      }
+      batch.addTopic(
+          topic.name(),
+          topic.topicId(),
+          topic.partitions(),
+          TxnOffsetCommit.Request.Partition::partitionIndex,
+          partition -> toCommittedOffset(partition, nowMs));
     }
+    Runnable respond = () -> responder.send(encode(batch));
     if (request.groupId().isEmpty()) {
-      Collections.fill(errors, ErrorCode.INVALID_GROUP_ID);
-      responder.send(encode(request, errors));
+      batch.failAll(ErrorCode.INVALID_GROUP_ID);
+      respond.run();
       return;
     }
-    if (offsets.isEmpty()) {
-      responder.send(encode(request, errors));
+    if (batch.isEmpty()) {
+      respond.run();
       return;
     }
-    CommitOffsetsRequest commit =
-        new CommitOffsetsRequest(
-            new OffsetCommitterIdentity(
-                request.memberId(),
-                request.groupInstanceId(),
-                request.generationIdOrMemberEpoch(),
-                true,
-                context.version() >= EPOCHS_SINCE),
-            new CoordinatorResult.Producer(request.producerId(), request.producerEpoch()),
-            offsets);
-    Consumer<List<ErrorCode>> whenCommitted =
-        committed -> responder.send(encode(request, OffsetCommitHandler.merge(errors, committed)));
+    OffsetCommitterIdentity committer =
+        new OffsetCommitterIdentity(
+            request.memberId(),
+            request.groupInstanceId(),
+            request.generationIdOrMemberEpoch(),
+            true,
+            context.version() >= EPOCHS_SINCE);
+    CoordinatorResult.Producer producer =
+        new CoordinatorResult.Producer(request.producerId(), request.producerEpoch());
     Consumer<ErrorCode> onError =
-        error ->
-            whenCommitted.accept(
-                Collections.nCopies(offsets.size(), toClientError(error, context.version())));
+        error -> {
+          batch.fail(toClientError(error, context.version()));
+          respond.run();
+        };
     TopicImage offsetsTopic = image.topic(ConsumerOffsetsTopic.NAME);
     if (offsetsTopic == null) {
       // __consumer_offsets is missing from this broker's metadata, so this broker coordinates no
@@ -139,11 +123,7 @@ public final class TxnOffsetCommitHandler
         offsetsTopic,
         error -> {
           if (error == ErrorCode.NONE) {
-            groups.submitBrief(
-                request.groupId(),
-                (shard, shardNowMs, out) ->
-                    shard.commit(request.groupId(), commit, whenCommitted, shardNowMs, out),
-                onError);
+            batch.commit(groups, committer, producer, respond, onError);
           } else {
             onError.accept(
                 LegacyTransactionErrorMapper.fromCoordinator(
@@ -186,20 +166,6 @@ public final class TxnOffsetCommitHandler
         : error;
   }
 
-  private static ErrorCode authorize(
-      RequestContext context, TxnOffsetCommit.Request request, TopicNameOrId topic) {
-    if (!context.authorizeTransactionalId(KafkaAclOperation.WRITE, request.transactionalId())) {
-      return ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED;
-    }
-    if (!context.authorizeGroup(KafkaAclOperation.READ, request.groupId())) {
-      return ErrorCode.GROUP_AUTHORIZATION_FAILED;
-    }
-    String name = topic.name();
-    return name == null || context.authorizeTopic(KafkaAclOperation.READ, name)
-        ? ErrorCode.NONE
-        : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-  }
-
   private static CommittedOffset toCommittedOffset(
       TxnOffsetCommit.Request.Partition partition, long nowMs) {
     String metadata = partition.committedMetadata();
@@ -211,19 +177,10 @@ public final class TxnOffsetCommitHandler
         DEFAULT_RETENTION);
   }
 
-  private static TxnOffsetCommit.Response encode(
-      TxnOffsetCommit.Request request, List<ErrorCode> errors) {
-    List<TxnOffsetCommit.Response.Topic> topics = new ArrayList<>();
-    int next = 0;
-    for (TxnOffsetCommit.Request.Topic topic : request.topics()) {
-      List<TxnOffsetCommit.Response.Partition> partitions = new ArrayList<>();
-      for (TxnOffsetCommit.Request.Partition partition : topic.partitions()) {
-        partitions.add(
-            new TxnOffsetCommit.Response.Partition(
-                partition.partitionIndex(), errors.get(next++).code()));
-      }
-      topics.add(new TxnOffsetCommit.Response.Topic(topic.name(), topic.topicId(), partitions));
-    }
-    return new TxnOffsetCommit.Response(0, topics);
+  private static TxnOffsetCommit.Response encode(OffsetCommitBatch batch) {
+    return new TxnOffsetCommit.Response(
+        0,
+        batch.results(
+            TxnOffsetCommit.Response.Partition::new, TxnOffsetCommit.Response.Topic::new));
   }
 }
