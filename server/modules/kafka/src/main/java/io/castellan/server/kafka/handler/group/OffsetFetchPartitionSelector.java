@@ -121,20 +121,11 @@ final class OffsetFetchPartitionSelector {
   List<OffsetFetch.Response.Topic> topics(GroupCoordinatorShard shard, String groupId) {
     List<OffsetFetch.Response.Topic> topics = new ArrayList<>();
     for (RequestedTopic topic : requestedTopics(shard, groupId)) {
-      ErrorCode error = error(topic);
-      List<OffsetFetch.Response.Partition> partitions = new ArrayList<>();
-      for (int partition : topic.partitions) {
-        boolean unstable = error == ErrorCode.NONE && isUnstable(shard, groupId, topic, partition);
-        CommittedOffset committed = unstable ? null : committed(shard, groupId, topic, partition);
-        partitions.add(
-            new OffsetFetch.Response.Partition(
-                partition,
-                offset(committed),
-                epoch(committed),
-                metadata(committed),
-                (unstable ? ErrorCode.UNSTABLE_OFFSET_COMMIT : error).code()));
-      }
-      topics.add(new OffsetFetch.Response.Topic(topic.topic.nameOrEmpty(), partitions));
+      topics.add(
+          new OffsetFetch.Response.Topic(
+              topic.topic.nameOrEmpty(),
+              partitions(
+                  shard, groupId, topic, error(topic), OffsetFetch.Response.Partition::new)));
     }
     return topics;
   }
@@ -164,22 +155,36 @@ final class OffsetFetchPartitionSelector {
     List<OffsetFetch.Response.Topics> topics = new ArrayList<>();
     for (RequestedTopic topic : requestedTopics(shard, groupId)) {
       ErrorCode error = topic.topic.name() == null ? ErrorCode.UNKNOWN_TOPIC_ID : error(topic);
-      List<OffsetFetch.Response.Partitions> partitions = new ArrayList<>();
-      for (int partition : topic.partitions) {
-        boolean unstable = error == ErrorCode.NONE && isUnstable(shard, groupId, topic, partition);
-        CommittedOffset committed = unstable ? null : committed(shard, groupId, topic, partition);
-        partitions.add(
-            new OffsetFetch.Response.Partitions(
-                partition,
-                offset(committed),
-                epoch(committed),
-                metadata(committed),
-                (unstable ? ErrorCode.UNSTABLE_OFFSET_COMMIT : error).code()));
-      }
+      List<OffsetFetch.Response.Partitions> partitions =
+          partitions(shard, groupId, topic, error, OffsetFetch.Response.Partitions::new);
       topics.add(
           new OffsetFetch.Response.Topics(topic.topic.nameOrEmpty(), topic.topic.id(), partitions));
     }
     return topics;
+  }
+
+  private interface PartitionEncoder<P> {
+    P encode(int partition, long offset, int leaderEpoch, String metadata, short errorCode);
+  }
+
+  private <P> List<P> partitions(
+      GroupCoordinatorShard shard,
+      String groupId,
+      RequestedTopic topic,
+      ErrorCode error,
+      PartitionEncoder<P> encoder) {
+    List<P> partitions = new ArrayList<>();
+    for (int partition : topic.partitions) {
+      boolean unstable = error == ErrorCode.NONE && isUnstable(shard, groupId, topic, partition);
+      CommittedOffset found = unstable ? null : committed(shard, groupId, topic, partition);
+      short code = (unstable ? ErrorCode.UNSTABLE_OFFSET_COMMIT : error).code();
+      partitions.add(
+          found == null
+              ? encoder.encode(partition, NO_OFFSET, NO_EPOCH, "", code)
+              : encoder.encode(
+                  partition, found.offset(), found.leaderEpoch(), found.metadata(), code));
+    }
+    return partitions;
   }
 
   private List<RequestedTopic> requestedTopics(GroupCoordinatorShard shard, String groupId) {
@@ -221,17 +226,5 @@ final class OffsetFetchPartitionSelector {
     return name == null || !isAuthorized.test(name)
         ? null
         : shard.offset(groupId, new TopicPartition(name, partition));
-  }
-
-  private static long offset(@Nullable CommittedOffset committed) {
-    return committed == null ? NO_OFFSET : committed.offset();
-  }
-
-  private static int epoch(@Nullable CommittedOffset committed) {
-    return committed == null ? NO_EPOCH : committed.leaderEpoch();
-  }
-
-  private static String metadata(@Nullable CommittedOffset committed) {
-    return committed == null ? "" : committed.metadata();
   }
 }
