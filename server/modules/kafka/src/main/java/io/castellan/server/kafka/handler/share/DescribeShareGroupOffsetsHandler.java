@@ -21,6 +21,8 @@ import io.castellan.server.kafka.share.coordinator.SharePartitionStateSummary;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.runtime.PartitionHighWatermarkLookup;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
+import io.castellan.server.lag.LogRange;
+import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -176,10 +178,12 @@ public final class DescribeShareGroupOffsetsHandler
    */
   private static DescribeShareGroupOffsets.Response.Partition encode(
       RequestedPartition entry, ErrorCode error, SharePartitionStateSummary summary, long end) {
+    // Apache Kafka counts deleted records here too, so the range starts at 0.
     long lag =
         end < 0 || summary.deliveryCompleteCount() < 0
             ? -1
-            : Math.max(0, end - summary.startOffset() - summary.deliveryCompleteCount());
+            : Position.at(summary.startOffset() + summary.deliveryCompleteCount())
+                .lag(new LogRange(0, end));
     return new DescribeShareGroupOffsets.Response.Partition(
         entry.partition,
         summary.startOffset(),
