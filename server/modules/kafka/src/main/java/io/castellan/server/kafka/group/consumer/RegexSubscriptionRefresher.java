@@ -6,6 +6,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import java.lang.ref.WeakReference;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -44,7 +45,7 @@ final class RegexSubscriptionRefresher {
   private static final int INITIAL_BACKOFF_MS = 60_000;
 
   private final ConsumerGroup group;
-private boolean resolving;
+  private boolean resolving;
 
   /**
    * The regular expressions that were last submitted for matching against topic names and have no
@@ -59,7 +60,9 @@ private boolean resolving;
    */
   private final Map<String, Backoff> backoffs = new HashMap<>();
 
-  private @Nullable ClusterImage lastImage;
+  /** Weak, because a group without heartbeats or expressions would keep an old image in memory. */
+  private WeakReference<ClusterImage> lastImage = new WeakReference<>(null);
+
   private long lastRefreshMs;
 
   private record Backoff(long untilMs, long lengthMs) {}
@@ -78,7 +81,8 @@ private boolean resolving;
       throw new GroupException(
           ErrorCode.INVALID_REGULAR_EXPRESSION,
           "SubscribedTopicRegex is rejected because the group already has the maximum of "
-              + subscribed.size() + " distinct regular expressions.");
+              + subscribed.size()
+              + " distinct regular expressions.");
     }
     if (!group.context.regexResolver().isValid(regex)) {
       throw new GroupException(
@@ -87,7 +91,7 @@ private boolean resolving;
     }
   }
 
-/**
+  /**
    * Removes the stored topic matches of regular expressions that no member subscribes to any more.
    */
   void removeUnused() {
@@ -116,9 +120,9 @@ private boolean resolving;
       // Resume with the regular expressions that the previous attempt had no time for. If every
       // attempt started from the first expression, the last ones might never be resolved.
       resolve(List.copyOf(unresolved), isTopicAuthorized);
-    } else if ((image != lastImage && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
+    } else if ((!lastImage.refersTo(image) && sinceRefreshMs >= METADATA_CHANGE_DELAY_MS)
         || sinceRefreshMs >= group.context.options().regexRefreshMs()) {
-      lastImage = image;
+      lastImage = new WeakReference<>(image);
       lastRefreshMs = nowMs;
       resolve(subscribed, isTopicAuthorized);
     } else if (!group.resolvedRegexes.rows().keySet().containsAll(subscribed)) {

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
+import java.lang.ref.WeakReference;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
@@ -18,7 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConfiguredStreamsTopologyCache {
   private final Supplier<ClusterImage> cluster;
-  private @Nullable ClusterImage lastImage;
+
+  /** Weak, because an empty group gets no heartbeats and would keep an old image in memory. */
+  private WeakReference<ClusterImage> lastImage = new WeakReference<>(null);
+
   private @Nullable Topology topology;
   private @Nullable ConfiguredTopology configuredTopology;
   private long hash;
@@ -31,7 +35,7 @@ final class ConfiguredStreamsTopologyCache {
   ConfiguredTopology get(Topology requested) throws GroupException {
     ClusterImage image = cluster.get();
     ConfiguredTopology cached = configuredTopology;
-    if (cached != null && Objects.equals(requested, topology) && image == lastImage) {
+    if (cached != null && Objects.equals(requested, topology) && lastImage.refersTo(image)) {
       return cached;
     }
     long newHash = hash(requested, image);
@@ -41,13 +45,12 @@ final class ConfiguredStreamsTopologyCache {
     }
     configuredTopology = cached;
     topology = requested;
-    lastImage = image;
+    lastImage = new WeakReference<>(image);
     hash = newHash;
     return cached;
   }
 
-  
-/**
+  /**
    * Returns the hash of the metadata of the topics that the streams topology uses, as of the last
    * time the topology was resolved.
    */

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.lang.ref.WeakReference;
 import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -115,6 +117,19 @@ class DelayedConsumerGroupAssignmentTest {
     runFor(List.of(slow, other), 120_000);
 
     assertEquals(Set.of("a", "b", "c"), Set.copyOf(group().subscribedTopics()));
+  }
+
+  @Test
+  void emptyRegexGroupDoesNotKeepOldClusterImage() {
+    runUntilStable(List.of(member("m1", List.of(), "a")));
+    WeakReference<ClusterImage> old = new WeakReference<>(simulator.image());
+    simulator.advanceTime(2 * ConsumerGroupSimulator.SESSION_MS);
+    simulator.setPartitionCount("c", 1);
+
+    System.gc();
+
+    assertTrue(old.refersTo(null));
+    assertTrue(group().isEmpty());
   }
 
   private void runFor(List<SimulatedKip848Consumer> members, long durationMs) {

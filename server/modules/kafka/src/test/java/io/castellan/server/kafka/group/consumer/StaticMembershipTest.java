@@ -24,8 +24,7 @@ class StaticMembershipTest {
   void staticMemberRejoinsWithSameAssignmentWithoutRebalance(
       String rejoinMemberId, boolean toAnotherCoordinator) {
     int epoch = fixture.join("m", "i").epoch();
-    assertEquals(
-        STATIC_LEAVE_EPOCH, fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH).epoch());
+    assertEquals(STATIC_LEAVE_EPOCH, fixture.heartbeat("m", "i", STATIC_LEAVE_EPOCH).epoch());
     if (toAnotherCoordinator) {
       simulator.failOver();
     }

@@ -14,6 +14,8 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.group.common.GroupDescription;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.lang.ref.WeakReference;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -555,5 +557,19 @@ class StreamsGroupTest {
         ErrorCode.INVALID_REQUEST,
         "Subtopology 7 does not exist in the topology.",
         send(heartbeat("a", null, send(heartbeat("a", null, 2, null)).memberEpoch(), ids("7_0"))));
+  }
+
+  @Test
+  void emptyGroupDoesNotKeepOldClusterImage() {
+    simulator.setTopic("other", 1);
+    WeakReference<ClusterImage> old = new WeakReference<>(simulator.group().image());
+    assertEquals(ErrorCode.NONE.code(), send(join("a", null, 0)).errorCode());
+    send(heartbeat("a", null, -1, null));
+    simulator.setTopic("other", 2);
+
+    System.gc();
+
+    assertTrue(old.refersTo(null));
+    assertTrue(simulator.group().isEmpty());
   }
 }
