@@ -24,7 +24,7 @@ import java.util.Set;
  *
  * <p>When rack locality matters, a member gets the same number of partitions, and the same
  * partitions of each co-partitioned topic, but they need not be contiguous; see {@link
- * RackAwareRangeAssignmentBuilder}.
+ * RackAwareRangeBuilder}.
  */
 public final class RangeAssignor implements ServerSideAssignor {
   private record MemberPosition(int lowestPartition, AssignorMemberSpec member) {
@@ -63,8 +63,8 @@ public final class RangeAssignor implements ServerSideAssignor {
           requireNonNull(subscribersOfTopic.get(copartitioned.get(0)));
       List<Set<String>> preferredRacks = topics.preferredRacks(copartitioned);
       List<String> assignees =
-          RackAwareRangeAssignmentBuilder.isRackAwarenessUseful(members, preferredRacks)
-              ? new RackAwareRangeAssignmentBuilder(members, preferredRacks)
+          RackAwareRangeBuilder.isRackAwarenessUseful(members, preferredRacks)
+              ? new RackAwareRangeBuilder(members, preferredRacks)
                   .build(ownerIds(copartitioned, preferredRacks.size(), owners))
               : contiguousRanges(members, preferredRacks.size());
       for (int number = 0; number < assignees.size(); number++) {

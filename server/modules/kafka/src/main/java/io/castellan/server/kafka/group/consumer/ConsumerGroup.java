@@ -36,25 +36,40 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
   private static final int EMPTY_BYTES = 2600;
   private static final Schema<ConsumerGroupMember, TopicIdPartition> SCHEMA =
       new Schema<>(
-          GroupKind.CONSUMER, FIRST_EPOCH, EMPTY_BYTES,
-          ConsumerGroupRecords.MEMBER, ConsumerGroupRecords.TARGET_EPOCH, ConsumerGroupRecords.TARGET, ConsumerGroupRecords.CURRENT);
+          GroupKind.CONSUMER,
+          FIRST_EPOCH,
+          EMPTY_BYTES,
+          ConsumerGroupRecords.MEMBER,
+          ConsumerGroupRecords.TARGET_EPOCH,
+          ConsumerGroupRecords.TARGET,
+          ConsumerGroupRecords.CURRENT);
 
-  final GroupField<GroupEpoch> groupEpoch = field(ConsumerGroupRecords.EPOCH, new GroupEpoch(FIRST_EPOCH, 0));
+  final GroupField<GroupEpoch> groupEpoch =
+      field(ConsumerGroupRecords.EPOCH, new GroupEpoch(FIRST_EPOCH, 0));
 
   /** Whether the log has a partition metadata record written by a broker before 4.1. */
-  final GroupField<Boolean> legacyPartitionMetadata = field(ConsumerGroupRecords.LEGACY_PARTITION_METADATA, false);
+  final GroupField<Boolean> legacyPartitionMetadata =
+      field(ConsumerGroupRecords.LEGACY_PARTITION_METADATA, false);
 
-  final GroupTable<ResolvedRegularExpression> resolvedRegexes = new GroupTable<>(id(), writeQueue, ConsumerGroupRecords.REGEX);
+  final GroupTable<ResolvedRegularExpression> resolvedRegexes =
+      new GroupTable<>(id(), writeQueue, ConsumerGroupRecords.REGEX);
 
   final ConsumerGroupConfigAndServices context;
   final ConsumerGroupMemberIndex index = new ConsumerGroupMemberIndex();
-  final ConsumerTargetAssignmentUpdater targetAssigner = new ConsumerTargetAssignmentUpdater(this);
+  final ConsumerTargetAssigner targetAssigner = new ConsumerTargetAssigner(this);
   final RegexSubscriptionRefresher regexes = new RegexSubscriptionRefresher(this);
 
-  private final ClassicToConsumerProtocolAdapter classicMembers = new ClassicToConsumerProtocolAdapter(this);
+  private final ClassicMemberAdapter classicMembers = new ClassicMemberAdapter(this);
   private final GroupProtocolMigration migration = new GroupProtocolMigration(this);
   private final List<GroupTable<?>> tables =
-      List.of(currentAssignments, targetAssignments, members, resolvedRegexes, targetEpoch, legacyPartitionMetadata, groupEpoch);
+      List.of(
+          currentAssignments,
+          targetAssignments,
+          members,
+          resolvedRegexes,
+          targetEpoch,
+          legacyPartitionMetadata,
+          groupEpoch);
 
   /** Creates an empty group. */
   public ConsumerGroup(String id, ConsumerGroupConfigAndServices context, ShardHandle shardHandle) {
@@ -64,15 +79,23 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
 
   /** Handles a ConsumerGroupHeartbeat request. Responds once its changes are committed. */
   public void heartbeat(
-      ConsumerHeartbeatRequest request, Consumer<HeartbeatResult> callback, long nowMs, CoordinatorResult out) {
+      ConsumerHeartbeatRequest request,
+      Consumer<HeartbeatResult> callback,
+      long nowMs,
+      CoordinatorResult out) {
     if (request.epoch() >= 0) {
       // Renew the session now, so that a slow log write cannot expire the member.
       renewSession(request.memberId(), nowMs);
     }
-    submit(new ConsumerHeartbeatOperation(this, request), HeartbeatResult::forError, callback, nowMs, out);
+    submit(
+        new ConsumerHeartbeatOperation(this, request),
+        HeartbeatResult::forError,
+        callback,
+        nowMs,
+        out);
   }
 
-/** Applies the result of {@link TopicRegexResolver#resolve}. */
+  /** Applies the result of {@link TopicRegexResolver#resolve}. */
   public void onRegexesResolved(
       Map<String, List<String>> topicsByRegex, long nowMs, CoordinatorResult out) {
     writeQueue.submit(regexes.resultOperation(topicsByRegex), nowMs, out);
@@ -105,7 +128,7 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
   }
 
   /** Returns the entry point for requests from classic protocol members. */
-  public ClassicToConsumerProtocolAdapter classicMembers() {
+  public ClassicMemberAdapter classicMembers() {
     return classicMembers;
   }
 
@@ -120,7 +143,9 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
     if (!currentId.equals(memberId)) {
       throw new GroupException(
           ErrorCode.FENCED_INSTANCE_ID,
-          String.format("Static member %s with instance id %s was fenced by another member.", memberId, instanceId));
+          String.format(
+              "Static member %s with instance id %s was fenced by another member.",
+              memberId, instanceId));
     }
   }
 
@@ -130,7 +155,8 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
    *
    * @param staticId the current id of the member with the same instance id, or null
    */
-  void admit(String memberId, @Nullable String staticId, ConsumerGroupMember member) throws GroupException {
+  void admit(String memberId, @Nullable String staticId, ConsumerGroupMember member)
+      throws GroupException {
     String oldId = staticId == null ? memberId : staticId;
     checkRoom(members.growth(oldId, memberId, member));
     ConsumerGroupMember metadata = members.get(oldId);
@@ -146,14 +172,18 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
 
   /** Advances a member by one reconciliation step and returns its new assignment. */
   MemberAssignment<TopicIdPartition> reconcile(
-      String memberId, ConsumerGroupMember member, @Nullable Set<TopicIdPartition> owned, boolean subscriptionChanged) {
+      String memberId,
+      ConsumerGroupMember member,
+      @Nullable Set<TopicIdPartition> owned,
+      boolean subscriptionChanged) {
     ConsumerAssignmentReconciler reconciler =
         new ConsumerAssignmentReconciler(
             assignmentEpoch(),
             () -> targetAssigner.targetOf(memberId, member),
             owned,
             partition -> index.isFree(partition, memberId));
-    MemberAssignment<TopicIdPartition> after = reconciler.reconcile(current(memberId), subscriptionChanged);
+    MemberAssignment<TopicIdPartition> after =
+        reconciler.reconcile(current(memberId), subscriptionChanged);
     currentAssignments.put(memberId, after);
     return after;
   }
@@ -172,7 +202,13 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
    * which only brokers before 4.1 write, is left out.
    */
   List<CoordinatorRecord> records() {
-    return Stream.of(groupEpoch, members, resolvedRegexes, targetAssignments, targetEpoch, currentAssignments)
+    return Stream.of(
+            groupEpoch,
+            members,
+            resolvedRegexes,
+            targetAssignments,
+            targetEpoch,
+            currentAssignments)
         .flatMap(table -> table.records().stream())
         .toList();
   }
@@ -197,7 +233,8 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
 
   @Override
   protected String assignorName() {
-    return Objects.requireNonNullElse(index.preferredAssignor(), context.options().assignors().get(0).name());
+    return Objects.requireNonNullElse(
+        index.preferredAssignor(), context.options().assignors().get(0).name());
   }
 
   @Override
@@ -266,22 +303,26 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
   }
 
   @Override
-  public OffsetCommitPartitionValidator validateOffsetCommit(OffsetCommitterIdentity committer, long nowMs) {
+  public OffsetCommitPartitionValidator validateOffsetCommit(
+      OffsetCommitterIdentity committer, long nowMs) {
     boolean classic = classicMetadata(committer.memberId()) != null;
     return OffsetEpochValidator.validateCommit(this, committer, classic, this::withTopicId);
   }
 
   private List<TopicIdPartition> withTopicId(TopicPartition partition) {
     TopicImage topic = image().topic(partition.topic());
-    return topic == null ? List.of() : List.of(new TopicIdPartition(topic.id(), partition.partition()));
+    return topic == null
+        ? List.of()
+        : List.of(new TopicIdPartition(topic.id(), partition.partition()));
   }
 
   @Override
   public ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch) {
-    return OffsetEpochValidator.validateFetch(this, memberId, memberEpoch, classicMetadata(memberId) != null);
+    return OffsetEpochValidator.validateFetch(
+        this, memberId, memberEpoch, classicMetadata(memberId) != null);
   }
 
-@Override
+  @Override
   public long wakeAtMs() {
     // While a log write is in flight, do not set the timer for the next target assignment
     // computation. The timer is set again when the write completes.

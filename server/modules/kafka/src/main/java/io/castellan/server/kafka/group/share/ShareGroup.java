@@ -29,16 +29,26 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   private static final int FIRST_EPOCH = 0;
   private static final int EMPTY_BYTES = 2000;
   private static final Schema<ShareGroupMember, TopicIdPartition> SCHEMA =
-      new Schema<>(GroupKind.SHARE, FIRST_EPOCH, EMPTY_BYTES,
-          ShareGroupRecords.MEMBER, ShareGroupRecords.TARGET_EPOCH, ShareGroupRecords.TARGET, ShareGroupRecords.CURRENT);
+      new Schema<>(
+          GroupKind.SHARE,
+          FIRST_EPOCH,
+          EMPTY_BYTES,
+          ShareGroupRecords.MEMBER,
+          ShareGroupRecords.TARGET_EPOCH,
+          ShareGroupRecords.TARGET,
+          ShareGroupRecords.CURRENT);
 
-  final GroupField<GroupEpoch> groupEpoch = field(ShareGroupRecords.EPOCH, new GroupEpoch(FIRST_EPOCH, 0));
-  final GroupField<ShareStatePartitionMetadata> stateMetadata = field(ShareGroupRecords.STATE_METADATA, ShareStatePartitionMetadata.NONE);
-  final ShareTargetAssignmentUpdater targetAssigner = new ShareTargetAssignmentUpdater(this);
+  final GroupField<GroupEpoch> groupEpoch =
+      field(ShareGroupRecords.EPOCH, new GroupEpoch(FIRST_EPOCH, 0));
+  final GroupField<ShareStatePartitionMetadata> stateMetadata =
+      field(ShareGroupRecords.STATE_METADATA, ShareStatePartitionMetadata.NONE);
+  final ShareTargetAssigner targetAssigner = new ShareTargetAssigner(this);
   final ShareGroupConfigAndServices context;
 
   private final ShareStateRequestSender stateSync;
-  private final List<GroupTable<?>> tables = List.of(currentAssignments, targetAssignments, members, stateMetadata, targetEpoch, groupEpoch);
+  private final List<GroupTable<?>> tables =
+      List.of(
+          currentAssignments, targetAssignments, members, stateMetadata, targetEpoch, groupEpoch);
 
   /** Creates an empty group. */
   public ShareGroup(String id, ShareGroupConfigAndServices context, ShardHandle shardHandle) {
@@ -48,19 +58,28 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   }
 
   /** Handles a ShareGroupHeartbeat request. Responds once its changes are committed. */
-  public void heartbeat(ShareHeartbeatRequest request, Consumer<HeartbeatResult> callback, long nowMs, CoordinatorResult out) {
+  public void heartbeat(
+      ShareHeartbeatRequest request,
+      Consumer<HeartbeatResult> callback,
+      long nowMs,
+      CoordinatorResult out) {
     if (request.epoch() >= 0) {
       // Renew the session now, so that a slow log write cannot expire the member.
       renewSession(request.memberId(), nowMs);
     }
-    submit(new ShareGroupHeartbeatOperation(this, request), HeartbeatResult::forError, callback, nowMs, out);
+    submit(
+        new ShareGroupHeartbeatOperation(this, request),
+        HeartbeatResult::forError,
+        callback,
+        nowMs,
+        out);
   }
 
   MemberHeartbeatConfig heartbeatConfig() {
     return context.heartbeatConfigs().of(id());
   }
 
-// ---- share partition state ----
+  // ---- share partition state ----
 
   /**
    * Returns whether some partitions cannot be assigned yet because their state is being
@@ -70,8 +89,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
     return !stateMetadata.get().initializing().isEmpty();
   }
 
-  
-/**
+  /**
    * Called when the share coordinators have initialized partitions; see {@link
    * ShareGroupStateClient}.
    */
@@ -79,11 +97,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
       Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
     if (stateSync.onStateInitialized(partitions)) {
       updateStateMetadata(
-          before -> before.markInitialized(partitions),
-          false,
-          error -> {},
-          nowMs,
-          out);
+          before -> before.markInitialized(partitions), false, error -> {}, nowMs, out);
     }
   }
 
@@ -93,8 +107,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
    */
   public void onStateDeleted(Set<TopicIdPartition> partitions, long nowMs, CoordinatorResult out) {
     if (stateSync.onStateDeleted(partitions)) {
-      updateStateMetadata(
-          before -> before.markDeleted(partitions), false, error -> {}, nowMs, out);
+      updateStateMetadata(before -> before.markDeleted(partitions), false, error -> {}, nowMs, out);
     }
     checkPendingDeletions(nowMs, out);
   }
@@ -105,11 +118,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
     ShareStatePartitionMetadata metadata = stateMetadata.get();
     if (!metadata.withDeleting(topics::contains).equals(metadata)) {
       updateStateMetadata(
-          before -> before.withDeleting(topics::contains),
-          false,
-          error -> {},
-          nowMs,
-          out);
+          before -> before.withDeleting(topics::contains), false, error -> {}, nowMs, out);
     }
   }
 
@@ -123,11 +132,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
     stateSync.awaitDeletion(callback);
     if (!stateMetadata.get().isEmpty()) {
       updateStateMetadata(
-          before -> before.withDeleting(topic -> true),
-          true,
-          error -> {},
-          nowMs,
-          out);
+          before -> before.withDeleting(topic -> true), true, error -> {}, nowMs, out);
     }
     checkPendingDeletions(nowMs, out);
   }
@@ -144,7 +149,11 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
    * @param callback receives {@code NONE} once the log write is committed, or an error
    */
   private void updateStateMetadata(
-      UnaryOperator<ShareStatePartitionMetadata> update, boolean requireEmpty, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
+      UnaryOperator<ShareStatePartitionMetadata> update,
+      boolean requireEmpty,
+      Consumer<ErrorCode> callback,
+      long nowMs,
+      CoordinatorResult out) {
     Change<ErrorCode> change =
         laterMs -> {
           if (requireEmpty && !isEmpty()) {
@@ -157,7 +166,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
     submit(change, GroupException::code, callback, nowMs, out);
   }
 
-/** Returns the initialized partitions by topic id. */
+  /** Returns the initialized partitions by topic id. */
   public Map<Uuid, Set<Integer>> initializedPartitions() {
     Map<Uuid, Set<Integer>> initialized = new TreeMap<>();
     stateMetadata
@@ -176,11 +185,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   public void bumpStateEpoch(
       BiConsumer<ErrorCode, Integer> callback, long nowMs, CoordinatorResult out) {
     updateStateMetadata(
-        before -> before,
-        true,
-        error -> callback.accept(error, epoch()),
-        nowMs,
-        out);
+        before -> before, true, error -> callback.accept(error, epoch()), nowMs, out);
   }
 
   /**
@@ -198,8 +203,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
       CoordinatorResult out) {
     updateStateMetadata(
         before ->
-            before.with(
-                topicId, new ShareStatePartitionMetadata.TopicPartitions(name, partitions)),
+            before.with(topicId, new ShareStatePartitionMetadata.TopicPartitions(name, partitions)),
         false,
         callback,
         nowMs,
@@ -280,7 +284,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
     return isEmpty() ? "Empty" : "Stable";
   }
 
-/**
+  /**
    * Returns whether the group must not be deleted automatically. That is the case while a log write
    * is in flight or the group has share partition state. An empty group with such state stays until
    * an admin deletes it.
@@ -315,8 +319,7 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
     return ErrorCode.GROUP_ID_NOT_FOUND;
   }
 
-  
-// ---- timers ----
+  // ---- timers ----
 
   @Override
   public long wakeAtMs() {

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
  * adopt that count.
  */
 final class CopartitionedTopicsEnforcer {
-  private final StreamsPartitionCountCalculator counts;
+  private final PartitionCounts counts;
 
-  CopartitionedTopicsEnforcer(StreamsPartitionCountCalculator counts) {
+  CopartitionedTopicsEnforcer(PartitionCounts counts) {
     this.counts = counts;
   }
 
@@ -40,7 +40,7 @@ final class CopartitionedTopicsEnforcer {
       SortedMap<String, Integer> flexible = new TreeMap<>();
       for (short index : group.repartitionSourceTopics()) {
         TopicInfo topic = topicAt(subtopology.repartitionSourceTopics(), index);
-        (StreamsPartitionCountCalculator.isFixed(topic) ? fixed : flexible)
+        (PartitionCounts.isFixed(topic) ? fixed : flexible)
             .put(topic.name(), counts.of(topic.name()));
       }
       String error = alignPartitionCounts(sources, fixed, flexible);
@@ -53,7 +53,7 @@ final class CopartitionedTopicsEnforcer {
 
   private static <T> T topicAt(List<T> topics, short index) throws GroupException {
     if (index < 0 || index >= topics.size()) {
-      throw StreamsPartitionCountCalculator.invalidTopology(
+      throw PartitionCounts.invalidTopology(
           "Copartition group refers to topic index "
               + index
               + ", but the number of topics is "

@@ -76,11 +76,13 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
       resumeAssignmentOf(memberId);
     }
     group.topology.put(topology);
-    group.assigner.maybeBumpGroupEpoch(configuredTopology, options, requiresReassignment(before, after));
+    group.assigner.maybeBumpGroupEpoch(
+        configuredTopology, options, requiresReassignment(before, after));
     group.transientState.setOffsets(memberId, body.taskOffsets(), body.taskEndOffsets());
     noteShutdownRequest();
     group.renewSession(memberId, nowMs);
-    boolean endpointChanged = before == null || !Objects.equals(before.userEndpoint(), after.userEndpoint());
+    boolean endpointChanged =
+        before == null || !Objects.equals(before.userEndpoint(), after.userEndpoint());
     return () -> reconcile(endpointChanged, nowMs);
   }
 
@@ -120,7 +122,9 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
   }
 
   private GroupException unknownMember() {
-    return new GroupException(ErrorCode.UNKNOWN_MEMBER_ID, "Member " + memberId + " is not a member of group " + group.id() + ".");
+    return new GroupException(
+        ErrorCode.UNKNOWN_MEMBER_ID,
+        "Member " + memberId + " is not a member of group " + group.id() + ".");
   }
 
   private void validateEpoch() throws GroupException {
@@ -130,7 +134,7 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
     }
   }
 
-/** Returns the group's topology, or the request's topology if the group has none yet. */
+  /** Returns the group's topology, or the request's topology if the group has none yet. */
   private Topology topology() throws GroupException {
     Topology existing = group.topology();
     Topology requested = request.topology();
@@ -143,7 +147,7 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
                 + " topology.");
       }
       if (existing == null) {
-        throw StreamsPartitionCountCalculator.invalidTopology(
+        throw PartitionCounts.invalidTopology(
             "The group has no topology and the request does not provide one.");
       }
       return existing;
@@ -158,8 +162,7 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
     return existing;
   }
 
-  private void validateOwnedTasks(ConfiguredTopology configuredTopology)
-      throws GroupException {
+  private void validateOwnedTasks(ConfiguredTopology configuredTopology) throws GroupException {
     if (!configuredTopology.isReady() || owned == null) {
       return;
     }
@@ -219,10 +222,15 @@ final class StreamsHeartbeatOperation implements ModernGroup.Change<StreamsHeart
     MemberAssignment<AssignedTask> kept = group.current(oldId);
     group.currentAssignments.put(
         memberId,
-        new MemberAssignment<>(MemberAssignment.JOIN_EPOCH, kept.epoch(), kept.state(), kept.assigned(), kept.pendingRevocation()));
+        new MemberAssignment<>(
+            MemberAssignment.JOIN_EPOCH,
+            kept.epoch(),
+            kept.state(),
+            kept.assigned(),
+            kept.pendingRevocation()));
   }
 
-private static boolean requiresReassignment(
+  private static boolean requiresReassignment(
       @Nullable MemberMetadata before, MemberMetadata updated) {
     if (before == null || updated.instanceId() == null) {
       return !updated.equals(before);
@@ -234,7 +242,8 @@ private static boolean requiresReassignment(
         || !before.processId().equals(updated.processId());
   }
 
-  private StreamsHeartbeatResult reconcile(boolean endpointChanged, long nowMs) throws GroupException {
+  private StreamsHeartbeatResult reconcile(boolean endpointChanged, long nowMs)
+      throws GroupException {
     MemberMetadata member = group.members.get(memberId);
     MemberAssignment<AssignedTask> before = group.current(memberId);
     if (member == null || before.hasLeftTemporarily()) {
@@ -242,9 +251,12 @@ private static boolean requiresReassignment(
       // heartbeat.
       throw unknownMember();
     }
-    Set<AssignedTask> target = group.assigner.isInInitialDelay(nowMs) ? Set.of() : group.target(memberId);
-    MemberAssignment<AssignedTask> after = new StreamsAssignmentReconciler(group, memberId, member.processId()).reconcile(target, owned);
-group.currentAssignments.put(memberId, after);
+    Set<AssignedTask> target =
+        group.assigner.isInInitialDelay(nowMs) ? Set.of() : group.target(memberId);
+    MemberAssignment<AssignedTask> after =
+        new StreamsAssignmentReconciler(group, memberId, member.processId())
+            .reconcile(target, owned);
+    group.currentAssignments.put(memberId, after);
     group.timeouts.onReconciled(memberId, before, after, nowMs + member.rebalanceTimeoutMs());
     // Include the task assignment in the response if the member is joining, if the assignment
     // changed, or if the member missed the last response. A member epoch that differs from the
@@ -256,9 +268,6 @@ group.currentAssignments.put(memberId, after);
     if (member.userEndpoint() != null && (endpointChanged || sendTasks)) {
       group.transientState.endpointEpoch++;
     }
-    return new StreamsHeartbeatResponseBuilder(group, request, member, after)
-        .build(sendTasks, nowMs);
+    return new StreamsResponseBuilder(group, request, member, after).build(sendTasks, nowMs);
   }
-
-  
 }

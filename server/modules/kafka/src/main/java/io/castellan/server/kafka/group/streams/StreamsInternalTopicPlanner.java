@@ -27,7 +27,7 @@ final class StreamsInternalTopicPlanner {
 
   private final List<Subtopology> subtopologies;
   private final ToIntFunction<String> existingPartitionCount;
-  private final StreamsPartitionCountCalculator counts;
+  private final PartitionCounts counts;
 
   /**
    * The required internal topics by name. A HashMap, so that status messages list them in the same
@@ -39,7 +39,7 @@ final class StreamsInternalTopicPlanner {
       List<Subtopology> subtopologies, ToIntFunction<String> existingPartitionCount) {
     this.subtopologies = subtopologies;
     this.existingPartitionCount = existingPartitionCount;
-    this.counts = new StreamsPartitionCountCalculator(subtopologies, existingPartitionCount);
+    this.counts = new PartitionCounts(subtopologies, existingPartitionCount);
   }
 
   /**
@@ -50,8 +50,7 @@ final class StreamsInternalTopicPlanner {
    * @throws GroupException if the topology is invalid regardless of which topics exist
    */
   static ConfiguredTopology configure(
-      Topology topology, ToIntFunction<String> existingPartitionCount)
-      throws GroupException {
+      Topology topology, ToIntFunction<String> existingPartitionCount) throws GroupException {
     List<Subtopology> sorted = new ArrayList<>(topology.subtopologies());
     sorted.sort((a, b) -> a.subtopologyId().compareTo(b.subtopologyId()));
     StreamsInternalTopicPlanner resolver =
@@ -120,7 +119,7 @@ final class StreamsInternalTopicPlanner {
       taskCount = Math.max(taskCount, counts.of(topic));
     }
     if (taskCount == 0) {
-      throw StreamsPartitionCountCalculator.invalidTopology(
+      throw PartitionCounts.invalidTopology(
           "No source topics found for subtopology " + subtopology.subtopologyId());
     }
     Map<String, Integer> internal = new TreeMap<>();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StreamsGroupDescribeHandler
     implements KafkaApiHandler<StreamsGroupDescribe.Request, StreamsGroupDescribe.Response> {
-  
-private final GroupRouter<StreamsGroup> groups;
+
+  private final GroupRouter<StreamsGroup> groups;
 
   public StreamsGroupDescribeHandler(CoordinatorRouter<GroupCoordinatorShard> groups) {
     this.groups = new GroupRouter<>(groups, GroupKind.STREAMS, StreamsGroup.class);
@@ -39,25 +39,38 @@ private final GroupRouter<StreamsGroup> groups;
             return;
           }
           groups.submit(
-              groupId, false,
-              (group, nowMs, out) -> out.respond(callback, describe(context, request, group, operations)),
-              (error, isOtherType) -> callback.accept(errorResult(groupId, error, groups.message(groupId, error, isOtherType))));
+              groupId,
+              false,
+              (group, nowMs, out) ->
+                  out.respond(callback, describe(context, request, group, operations)),
+              (error, isOtherType) ->
+                  callback.accept(
+                      errorResult(groupId, error, groups.message(groupId, error, isOtherType))));
         };
     GroupDescriber.describeAll(
-        context, request.groupIds(), request.includeAuthorizedOperations(),
-        (groupId, error) -> errorResult(groupId, error, null), describer,
+        context,
+        request.groupIds(),
+        request.includeAuthorizedOperations(),
+        (groupId, error) -> errorResult(groupId, error, null),
+        describer,
         all -> responder.send(new StreamsGroupDescribe.Response(0, all)));
   }
 
-  private static DescribedGroup describe(RequestContext context, StreamsGroupDescribe.Request request, StreamsGroup group, int operations) {
-    if (!HeartbeatChecks.mayDescribe(context, StreamsGroupDescribeResponseBuilder.topics(group))) {
-      return errorResult(group.id(), ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  private static DescribedGroup describe(
+      RequestContext context,
+      StreamsGroupDescribe.Request request,
+      StreamsGroup group,
+      int operations) {
+    if (!HeartbeatChecks.mayDescribe(context, StreamsDescribeEncoder.topics(group))) {
+      return errorResult(
+          group.id(),
+          ErrorCode.TOPIC_AUTHORIZATION_FAILED,
           "The described group uses topics that the client is not authorized to describe.");
     }
-    return StreamsGroupDescribeResponseBuilder.encode(group, operations, request.includeTopologyDescription());
+    return StreamsDescribeEncoder.encode(group, operations, request.includeTopologyDescription());
   }
 
-private static DescribedGroup errorResult(
+  private static DescribedGroup errorResult(
       String groupId, ErrorCode error, @Nullable String message) {
     return new DescribedGroup(
         error.code(),

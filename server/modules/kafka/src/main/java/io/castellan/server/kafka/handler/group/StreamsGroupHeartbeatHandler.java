@@ -47,7 +47,7 @@ public final class StreamsGroupHeartbeatHandler
       StreamsGroupHeartbeat.Request request,
       KafkaRequestResponder<StreamsGroupHeartbeat.Response> responder) {
     try {
-      StreamsHeartbeatRequestValidator.check(context, request);
+      StreamsHeartbeatChecks.check(context, request);
     } catch (GroupException e) {
       responder.send(StreamsHeartbeatResult.forError(e).response());
       return;
@@ -70,7 +70,7 @@ public final class StreamsGroupHeartbeatHandler
         });
   }
 
-private void finish(
+  private void finish(
       RequestContext context,
       StreamsHeartbeatResult outcome,
       KafkaRequestResponder<StreamsGroupHeartbeat.Response> responder) {

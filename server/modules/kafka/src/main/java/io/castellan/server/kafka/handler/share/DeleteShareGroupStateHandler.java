@@ -18,12 +18,12 @@ import java.util.function.Consumer;
  */
 public final class DeleteShareGroupStateHandler
     implements KafkaApiHandler<DeleteShareGroupState.Request, DeleteShareGroupState.Response> {
-  private static final ShareCoordinatorRequestSplitter<
+  private static final ShareStateRequestSplitter<
           DeleteShareGroupState.Request.DeleteStateData,
           DeleteShareGroupState.Request.PartitionData,
           DeleteShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareCoordinatorRequestSplitter<>(
+          new ShareStateRequestSplitter<>(
               DeleteShareGroupState.Request.DeleteStateData::topicId,
               DeleteShareGroupState.Request.DeleteStateData::partitions,
               DeleteShareGroupState.Request.PartitionData::partition);

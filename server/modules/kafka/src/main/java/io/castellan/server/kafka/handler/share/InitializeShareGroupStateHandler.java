@@ -19,12 +19,12 @@ import java.util.function.Consumer;
 public final class InitializeShareGroupStateHandler
     implements KafkaApiHandler<
         InitializeShareGroupState.Request, InitializeShareGroupState.Response> {
-  private static final ShareCoordinatorRequestSplitter<
+  private static final ShareStateRequestSplitter<
           InitializeShareGroupState.Request.InitializeStateData,
           InitializeShareGroupState.Request.PartitionData,
           InitializeShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareCoordinatorRequestSplitter<>(
+          new ShareStateRequestSplitter<>(
               InitializeShareGroupState.Request.InitializeStateData::topicId,
               InitializeShareGroupState.Request.InitializeStateData::partitions,
               InitializeShareGroupState.Request.PartitionData::partition);

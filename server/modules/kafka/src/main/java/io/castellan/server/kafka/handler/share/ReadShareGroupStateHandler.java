@@ -20,12 +20,12 @@ import java.util.function.Consumer;
  */
 public final class ReadShareGroupStateHandler
     implements KafkaApiHandler<ReadShareGroupState.Request, ReadShareGroupState.Response> {
-  private static final ShareCoordinatorRequestSplitter<
+  private static final ShareStateRequestSplitter<
           ReadShareGroupState.Request.ReadStateData,
           ReadShareGroupState.Request.PartitionData,
           ReadShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareCoordinatorRequestSplitter<>(
+          new ShareStateRequestSplitter<>(
               ReadShareGroupState.Request.ReadStateData::topicId,
               ReadShareGroupState.Request.ReadStateData::partitions,
               ReadShareGroupState.Request.PartitionData::partition);

@@ -21,12 +21,12 @@ import java.util.function.Consumer;
 public final class ReadShareGroupStateSummaryHandler
     implements KafkaApiHandler<
         ReadShareGroupStateSummary.Request, ReadShareGroupStateSummary.Response> {
-  private static final ShareCoordinatorRequestSplitter<
+  private static final ShareStateRequestSplitter<
           ReadShareGroupStateSummary.Request.ReadStateSummaryData,
           ReadShareGroupStateSummary.Request.PartitionData,
           ReadShareGroupStateSummary.Response.PartitionResult>
       DISPATCHER =
-          new ShareCoordinatorRequestSplitter<>(
+          new ShareStateRequestSplitter<>(
               ReadShareGroupStateSummary.Request.ReadStateSummaryData::topicId,
               ReadShareGroupStateSummary.Request.ReadStateSummaryData::partitions,
               ReadShareGroupStateSummary.Request.PartitionData::partition);

@@ -24,12 +24,12 @@ import java.util.function.Consumer;
  */
 public final class WriteShareGroupStateHandler
     implements KafkaApiHandler<WriteShareGroupState.Request, WriteShareGroupState.Response> {
-  private static final ShareCoordinatorRequestSplitter<
+  private static final ShareStateRequestSplitter<
           WriteShareGroupState.Request.WriteStateData,
           WriteShareGroupState.Request.PartitionData,
           WriteShareGroupState.Response.PartitionResult>
       DISPATCHER =
-          new ShareCoordinatorRequestSplitter<>(
+          new ShareStateRequestSplitter<>(
               WriteShareGroupState.Request.WriteStateData::topicId,
               WriteShareGroupState.Request.WriteStateData::partitions,
               WriteShareGroupState.Request.PartitionData::partition);

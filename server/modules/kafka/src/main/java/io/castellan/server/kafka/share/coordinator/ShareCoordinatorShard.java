@@ -31,8 +31,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   private final int updatesPerSnapshot;
   private final Account account;
   private final LoadGuard loadGuard;
-  private final Map<SharePartitionKey, ShareCoordinatorPartitionWriteQueue> entries =
-      new HashMap<>();
+  private final Map<SharePartitionKey, ShareStateWriteQueue> entries = new HashMap<>();
 
   /**
    * Creates a share coordinator shard with no share partitions.
@@ -52,12 +51,12 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
 
   // ---- request handling ----
 
-  private ShareCoordinatorPartitionWriteQueue entry(SharePartitionKey key) {
+  private ShareStateWriteQueue entry(SharePartitionKey key) {
     return entries.computeIfAbsent(
-        key, absent -> new ShareCoordinatorPartitionWriteQueue(key, account, this::remove));
+        key, absent -> new ShareStateWriteQueue(key, account, this::remove));
   }
 
-  private void remove(@Nullable ShareCoordinatorPartitionWriteQueue entry) {
+  private void remove(@Nullable ShareStateWriteQueue entry) {
     if (entry != null && entries.remove(entry.key, entry)) {
       entry.release();
     }
@@ -78,12 +77,11 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorResult out) {
-    if (!entries.containsKey(key)
-        && !account.admitsGrowth(ShareCoordinatorPartitionWriteQueue.emptyBytes(key))) {
+    if (!entries.containsKey(key) && !account.admitsGrowth(ShareStateWriteQueue.emptyBytes(key))) {
       out.respond(callback, ErrorCode.POLICY_VIOLATION);
       return;
     }
-    ShareCoordinatorPartitionWriteQueue entry = entry(key);
+    ShareStateWriteQueue entry = entry(key);
     entry.submit(
         (now, next) -> {
           ShareCoordinatorStateEntry before = entry.state;
@@ -124,7 +122,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       BiConsumer<ErrorCode, @Nullable PersistedSharePartitionState> callback,
       long nowMs,
       CoordinatorResult out) {
-    ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
+    ShareStateWriteQueue entry = entries.get(key);
     Consumer<ErrorCode> onError = error -> callback.accept(error, null);
     if (entry == null) {
       out.respond(onError, ErrorCode.INVALID_REQUEST);
@@ -173,7 +171,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       Consumer<ErrorCode> callback,
       long nowMs,
       CoordinatorResult out) {
-    ShareCoordinatorPartitionWriteQueue entry = entries.get(update.key());
+    ShareStateWriteQueue entry = entries.get(update.key());
     if (entry == null) {
       out.respond(callback, ErrorCode.INVALID_REQUEST);
       return;
@@ -220,7 +218,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   /** Deletes a share partition's state. Succeeds if there is none. */
   public void delete(
       SharePartitionKey key, Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
-    ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
+    ShareStateWriteQueue entry = entries.get(key);
     if (entry == null) {
       out.respond(callback, ErrorCode.NONE);
       return;
@@ -243,7 +241,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
    * per-record states.
    */
   public SharePartitionStateSummary summary(SharePartitionKey key) {
-    ShareCoordinatorPartitionWriteQueue entry = entries.get(key);
+    ShareStateWriteQueue entry = entries.get(key);
     ShareCoordinatorStateEntry state = entry == null ? null : entry.state;
     return state == null
         ? SharePartitionStateSummary.NONE
@@ -262,7 +260,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   public void snapshotAll(Consumer<ErrorCode> callback, long nowMs, CoordinatorResult out) {
 
     ResultAggregator aggregator = new ResultAggregator(entries.size() + 1, callback);
-    for (ShareCoordinatorPartitionWriteQueue entry : entries.values()) {
+    for (ShareStateWriteQueue entry : entries.values()) {
       entry.submit(
           (now, next) -> {
             ShareCoordinatorStateEntry before = entry.state;
@@ -314,11 +312,11 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
       ShareCoordinatorStateEntry state =
           new ShareCoordinatorStateEntry(
               ShareGroupStateRecordSerde.read(ShareStateRecord.Snapshot.class, value));
-      ShareCoordinatorPartitionWriteQueue entry = entry(recordKey.shareKey());
+      ShareStateWriteQueue entry = entry(recordKey.shareKey());
       entry.state = state;
       entry.count();
     } else {
-      ShareCoordinatorPartitionWriteQueue entry = entries.get(recordKey.shareKey());
+      ShareStateWriteQueue entry = entries.get(recordKey.shareKey());
       ShareStateRecord.Update update =
           ShareGroupStateRecordSerde.read(ShareStateRecord.Update.class, value);
       if (entry != null && entry.state != null) {

@@ -25,27 +25,33 @@ class GroupHeartbeatSizeLimitTest {
   @Test
   void rejectsOversizedConsumerGroupSubscription() throws GroupException {
     ConsumerGroupHeartbeatHandler.validate(join(List.of("t")), 1);
-    assertThrows(GroupException.class, () -> ConsumerGroupHeartbeatHandler.validate(join(Collections.nCopies(20_000, "a-long-topic-name")), 1));
+    assertThrows(
+        GroupException.class,
+        () ->
+            ConsumerGroupHeartbeatHandler.validate(
+                join(Collections.nCopies(20_000, "a-long-topic-name")), 1));
   }
 
   @Test
   void rejectsOversizedShareGroupSubscription() throws GroupException {
     ShareGroupHeartbeatHandler.validate(share(List.of("t")));
-    assertThrows(GroupException.class, () -> ShareGroupHeartbeatHandler.validate(share(Collections.nCopies(20_000, "a-long-topic-name"))));
+    assertThrows(
+        GroupException.class,
+        () ->
+            ShareGroupHeartbeatHandler.validate(
+                share(Collections.nCopies(20_000, "a-long-topic-name"))));
   }
 
-private static ShareGroupHeartbeat.Request share(List<String> topics) {
+  private static ShareGroupHeartbeat.Request share(List<String> topics) {
     return new ShareGroupHeartbeat.Request("g", "m", 0, null, topics);
   }
 
   @Test
   void rejectsOversizedStreamsTopology() throws GroupException {
-    StreamsHeartbeatRequestValidator.checkSize(streams(1));
+    StreamsHeartbeatChecks.checkSize(streams(1));
     assertEquals(
         ErrorCode.STREAMS_INVALID_TOPOLOGY,
-        assertThrows(
-                GroupException.class,
-                () -> StreamsHeartbeatRequestValidator.checkSize(streams(20_000)))
+        assertThrows(GroupException.class, () -> StreamsHeartbeatChecks.checkSize(streams(20_000)))
             .code());
   }
 

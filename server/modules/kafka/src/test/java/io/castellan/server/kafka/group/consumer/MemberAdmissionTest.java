@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests which members a consumer group admits, given its size limit, its migration policy and the
  * partitions they claim to own.
  */
-class ConsumerGroupMemberValidatorTest {
+class MemberAdmissionTest {
   private final ScriptedConsumerGroupFixture fixture = new ScriptedConsumerGroupFixture();
   private final ConsumerGroupSimulator simulator = fixture.simulator;
 

@@ -22,21 +22,24 @@ import org.jspecify.annotations.Nullable;
  * Builds a StreamsGroupHeartbeat response with the member's tasks, the group's statuses and the
  * endpoint information.
  */
-record StreamsHeartbeatResponseBuilder(StreamsGroup group, StreamsHeartbeatRequest request, MemberMetadata member, MemberAssignment<AssignedTask> assignment) {
+record StreamsResponseBuilder(
+    StreamsGroup group,
+    StreamsHeartbeatRequest request,
+    MemberMetadata member,
+    MemberAssignment<AssignedTask> assignment) {
   /**
    * The first request version that supports {@link StreamsGroupStatus.Code#MISSING_CLIENT_TAGS}.
    */
   private static final int MIN_VERSION_FOR_MISSING_TAGS = 1;
 
-  
-/**
+  /**
    * Builds the response.
    *
    * @param sendTasks whether to include the assignment; otherwise the member keeps its previous one
    */
   StreamsHeartbeatResult build(boolean sendTasks, long nowMs) throws GroupException {
     Topology topology = group.topology.get();
-ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
+    ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
     EffectiveStreamsGroupConfig options = group.options();
     int endpointEpoch = group.transientState.endpointEpoch;
     Response response =
@@ -64,7 +67,7 @@ ConfiguredTopology configuredTopology = group.topologyCache.get(topology);
             endpointEpoch == request.body().endpointInformationEpoch()
                 ? null
                 : endpoints(configuredTopology));
-return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate());
+    return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate());
   }
 
   private List<Response.TaskIds> tasks(StreamsTaskRole role) {
@@ -95,10 +98,12 @@ return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate())
     return all;
   }
 
-  private List<Response.TopicPartition> partitions(ConfiguredTopology topology, Set<AssignedTask> tasks, boolean active) {
+  private List<Response.TopicPartition> partitions(
+      ConfiguredTopology topology, Set<AssignedTask> tasks, boolean active) {
     SortedMap<String, List<Integer>> byTopic = new TreeMap<>();
     for (AssignedTask task : tasks) {
-      ConfiguredTopology.ConfiguredSubtopology subtopology = topology.subtopology(task.subtopology());
+      ConfiguredTopology.ConfiguredSubtopology subtopology =
+          topology.subtopology(task.subtopology());
       if (subtopology != null && task.isActive() == active) {
         for (String topic : subtopology.inputTopics()) {
           // Task N reads partition N of each input topic, but a topic with few partitions may not
@@ -109,10 +114,12 @@ return new StreamsHeartbeatResult(response, configuredTopology.topicsToCreate())
         }
       }
     }
-    return byTopic.entrySet().stream().map(topic -> new Response.TopicPartition(topic.getKey(), topic.getValue())).toList();
+    return byTopic.entrySet().stream()
+        .map(topic -> new Response.TopicPartition(topic.getKey(), topic.getValue()))
+        .toList();
   }
 
-private List<StreamsGroupStatus> statuses(
+  private List<StreamsGroupStatus> statuses(
       Topology topology,
       ConfiguredTopology configuredTopology,
       EffectiveStreamsGroupConfig options,

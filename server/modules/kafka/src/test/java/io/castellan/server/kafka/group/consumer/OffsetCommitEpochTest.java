@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /** Tests the errors returned for offset commits with a wrong member epoch. */
-class ConsumerOffsetEpochValidatorTest {
+class OffsetCommitEpochTest {
   private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
 

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
  * Authorizes and validates a StreamsGroupHeartbeat request independently of the group's state, with
  * the same check order and messages as Apache Kafka.
  */
-final class StreamsHeartbeatRequestValidator {
-  
-private StreamsHeartbeatRequestValidator() {}
+final class StreamsHeartbeatChecks {
+
+  private StreamsHeartbeatChecks() {}
 
   static void check(RequestContext context, Request request) throws GroupException {
     HeartbeatChecks.authorizeGroup(context, request.groupId());
-Request.Topology topology = request.topology();
+    Request.Topology topology = request.topology();
     if (topology != null) {
       checkTopics(context, topicsOf(topology));
       for (Request.Subtopology subtopology : topology.subtopologies()) {
@@ -36,10 +36,10 @@ Request.Topology topology = request.topology();
       }
     }
     expectNotBlank("MemberId", request.memberId());
-expectNotBlank("GroupId", request.groupId());
-expectNotBlank("InstanceId", request.instanceId());
-expectNotBlank("RackId", request.rackId());
-checkSize(request);
+    expectNotBlank("GroupId", request.groupId());
+    expectNotBlank("InstanceId", request.instanceId());
+    expectNotBlank("RackId", request.rackId());
+    checkSize(request);
     checkEpoch(request);
   }
 
@@ -72,7 +72,7 @@ checkSize(request);
       return;
     }
     HeartbeatChecks.expectInstanceId(request.memberEpoch(), request.instanceId());
-expect(
+    expect(
         request.memberEpoch() >= MemberAssignment.STATIC_LEAVE_EPOCH,
         "MemberEpoch is " + request.memberEpoch() + ", but must be greater than or equal to -2.");
     boolean anyTaskList =
@@ -139,11 +139,9 @@ expect(
           "Topic names " + String.join(",", malformed) + " are not valid topic names.");
     }
     HeartbeatChecks.authorizeTopics(context, topics);
-}
-
-private static boolean isEmpty(@Nullable Collection<?> tasks) {
-    return tasks != null && tasks.isEmpty();
   }
 
-  
+  private static boolean isEmpty(@Nullable Collection<?> tasks) {
+    return tasks != null && tasks.isEmpty();
+  }
 }

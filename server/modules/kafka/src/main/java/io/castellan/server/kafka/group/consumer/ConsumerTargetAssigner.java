@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * That interval defaults to one millisecond per member. Members that wait for the next run get a
  * shorter heartbeat interval.
  */
-final class ConsumerTargetAssignmentUpdater {
+final class ConsumerTargetAssigner {
   /**
    * The upper limit of the default interval between two target assignment computations. The default
    * interval grows with the group size, whereas Apache Kafka always uses this value.
@@ -41,15 +41,15 @@ final class ConsumerTargetAssignmentUpdater {
   private static final int PARTITION_BYTES = 224;
 
   private final ConsumerGroup group;
-private boolean changed;
+  private boolean changed;
   private @Nullable ClusterImage lastImage;
   private long nextAssignmentMs;
 
-  ConsumerTargetAssignmentUpdater(ConsumerGroup group) {
+  ConsumerTargetAssigner(ConsumerGroup group) {
     this.group = group;
   }
 
-/** Records that members or subscriptions changed, so the group epoch must be bumped. */
+  /** Records that members or subscriptions changed, so the group epoch must be bumped. */
   void onChange() {
     changed = true;
   }
@@ -71,10 +71,12 @@ private boolean changed;
     }
     ClusterImage image = group.image();
     boolean hasMetadata = ModernGroup.hasMetadata(image);
-if (changed || (image != lastImage && hasMetadata)) {
+    if (changed || (image != lastImage && hasMetadata)) {
       GroupEpoch epoch = group.groupEpoch.get();
       long hash =
-          hasMetadata ? TopicMetadataHash.ofConsumer(group.subscribedTopics(), image) : epoch.topicsHash();
+          hasMetadata
+              ? TopicMetadataHash.ofConsumer(group.subscribedTopics(), image)
+              : epoch.topicsHash();
       if (changed || (hash != epoch.topicsHash() && !group.isEmpty())) {
         group.legacyPartitionMetadata.remove();
         group.groupEpoch.put(epoch.next(hash));
@@ -95,8 +97,7 @@ if (changed || (image != lastImage && hasMetadata)) {
     }
   }
 
-  
-/** Returns the time at which {@link #update} must next be called. */
+  /** Returns the time at which {@link #update} must next be called. */
   long wakeAtMs() {
     return group.isAssignmentStale() ? nextAssignmentMs : Long.MAX_VALUE;
   }
@@ -139,10 +140,11 @@ if (changed || (image != lastImage && hasMetadata)) {
       // assignor.
       assignor = group.context.options().assignors().get(0);
     }
-    group.setTargetAssignment(assignor.assign(subscribers, PartitionRackLookup.of(topics, image)), nowMs);
-}
+    group.setTargetAssignment(
+        assignor.assign(subscribers, PartitionRackLookup.of(topics, image)), nowMs);
+  }
 
-/**
+  /**
    * Returns a cache key that holds only the member's subscription, so that members with equal
    * subscriptions share one lookup of their topics.
    */
@@ -159,9 +161,9 @@ if (changed || (image != lastImage && hasMetadata)) {
       count += topic == null ? 0 : topic.partitions().size();
     }
     return group.admitsAssignment(count, PARTITION_BYTES);
-}
+  }
 
-/** Returns the ids of the existing topics that a member subscribes to. */
+  /** Returns the ids of the existing topics that a member subscribes to. */
   Set<Uuid> topicsOf(ConsumerGroupMember member, ClusterImage image) {
     Set<Uuid> topics = new HashSet<>();
     member.topics().forEach(name -> addTopic(name, image, topics));

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * Bumps a share group's epoch when members or topic metadata change, marks new partitions for
  * initialization, and assigns the initialized ones. Owned by its group.
  */
-final class ShareTargetAssignmentUpdater {
+final class ShareTargetAssigner {
   /** The heap of a partition in the state metadata and the assignments. */
   private static final int PARTITION_BYTES = 280;
 
@@ -27,11 +27,11 @@ final class ShareTargetAssignmentUpdater {
   private boolean changed;
   private @Nullable ClusterImage lastImage;
 
-  ShareTargetAssignmentUpdater(ShareGroup group) {
+  ShareTargetAssigner(ShareGroup group) {
     this.group = group;
   }
 
-/**
+  /**
    * Notes that the group epoch must be bumped, after a change to the members, their subscriptions
    * or the initialized share partitions.
    */
@@ -50,8 +50,8 @@ final class ShareTargetAssignmentUpdater {
   /** Updates the group epoch and the target assignment. */
   void update(long nowMs) {
     ClusterImage image = group.image();
-boolean hasMetadata = ModernGroup.hasMetadata(image);
-if (changed || (!image.equals(lastImage) && hasMetadata)) {
+    boolean hasMetadata = ModernGroup.hasMetadata(image);
+    if (changed || (!image.equals(lastImage) && hasMetadata)) {
       Set<String> topics = group.subscribedTopics();
       boolean initialized = initializeNewPartitions(topics, image);
       GroupEpoch epoch = group.groupEpoch.get();
@@ -64,7 +64,7 @@ if (changed || (!image.equals(lastImage) && hasMetadata)) {
       lastImage = initialized && !topics.isEmpty() ? image : null;
     }
     if (hasMetadata && group.isAssignmentStale()) {
-assign(image, nowMs);
+      assign(image, nowMs);
     }
   }
 
@@ -124,6 +124,9 @@ assign(image, nowMs);
               }
               subscriptions.put(memberId, topics);
             });
-    group.setTargetAssignment(SimpleShareAssignor.computeAssignment(subscriptions, group.targetAssignments.rows(), partitions), nowMs);
-}
+    group.setTargetAssignment(
+        SimpleShareAssignor.computeAssignment(
+            subscriptions, group.targetAssignments.rows(), partitions),
+        nowMs);
+  }
 }

@@ -19,21 +19,29 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Converts a streams group description to a StreamsGroupDescribe response entry. */
-final class StreamsGroupDescribeResponseBuilder {
+final class StreamsDescribeEncoder {
   /**
    * The StreamsGroupDescribe status that means no topology description is stored. Castellan never
    * stores topology descriptions.
    */
   private static final byte NOT_STORED = 1;
 
-  private StreamsGroupDescribeResponseBuilder() {}
+  private StreamsDescribeEncoder() {}
 
-  static DescribedGroup encode(StreamsGroup group, int operations, boolean includeTopologyDescription) {
-    GroupDescription<StreamsGroupRecord.MemberMetadata, AssignedTask> description = group.describe();
+  static DescribedGroup encode(
+      StreamsGroup group, int operations, boolean includeTopologyDescription) {
+    GroupDescription<StreamsGroupRecord.MemberMetadata, AssignedTask> description =
+        group.describe();
     return new DescribedGroup(
-        ErrorCode.NONE.code(), null, group.id(), description.state(), description.epoch(), description.targetEpoch(), topology(group),
+        ErrorCode.NONE.code(),
+        null,
+        group.id(),
+        description.state(),
+        description.epoch(),
+        description.targetEpoch(),
+        topology(group),
         description.members().stream().map(member -> member(group, member)).toList(),
-operations,
+        operations,
         null,
         includeTopologyDescription ? NOT_STORED : 0,
         description.assignor());
@@ -60,7 +68,7 @@ operations,
   private static Response.@Nullable Topology topology(StreamsGroup group) {
     StreamsGroupRecord.Topology topology = group.topology();
     Map<String, Integer> counts = group.internalPartitionCounts();
-return topology == null
+    return topology == null
         ? null
         : new Response.Topology(
             topology.epoch(),
@@ -98,7 +106,9 @@ return topology == null
     return pairs.stream().map(pair -> new Response.KeyValue(pair.key(), pair.value())).toList();
   }
 
-  private static Response.Member member(StreamsGroup group, GroupDescription.Member<StreamsGroupRecord.MemberMetadata, AssignedTask> member) {
+  private static Response.Member member(
+      StreamsGroup group,
+      GroupDescription.Member<StreamsGroupRecord.MemberMetadata, AssignedTask> member) {
     StreamsGroupRecord.MemberMetadata metadata = member.metadata();
     StreamsGroupRecord.Endpoint endpoint = metadata.userEndpoint();
     return new Response.Member(

@@ -23,12 +23,12 @@ import org.jspecify.annotations.Nullable;
  * generation is their member epoch, and each reconciliation step is a rebalance that involves only
  * that member. Owned by the group.
  */
-public final class ClassicToConsumerProtocolAdapter {
+public final class ClassicMemberAdapter {
   private static final int MAX_METADATA_BYTES = 512 * 1024;
 
   private final ConsumerGroup group;
 
-  ClassicToConsumerProtocolAdapter(ConsumerGroup group) {
+  ClassicMemberAdapter(ConsumerGroup group) {
     this.group = group;
   }
 
@@ -71,7 +71,8 @@ public final class ClassicToConsumerProtocolAdapter {
     } else {
       group.submit(
           new ClassicMemberJoinOperation(group, request, memberId, subscription),
-error -> ClassicJoinGroupResult.forError(error.code(), request.memberId()), callback,
+          error -> ClassicJoinGroupResult.forError(error.code(), request.memberId()),
+          callback,
           nowMs,
           out);
     }
@@ -108,8 +109,7 @@ error -> ClassicJoinGroupResult.forError(error.code(), request.memberId()), call
       return ClassicSyncGroupResult.forError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL);
     }
     MemberAssignment<TopicIdPartition> current = group.current(request.memberId());
-    if (isBehind(current)
-        && current.state() != MemberState.UNREVOKED) {
+    if (isBehind(current) && current.state() != MemberState.UNREVOKED) {
       scheduleJoinTimeout(request.memberId(), nowMs);
       return ClassicSyncGroupResult.forError(ErrorCode.REBALANCE_IN_PROGRESS);
     }
@@ -164,11 +164,12 @@ error -> ClassicJoinGroupResult.forError(error.code(), request.memberId()), call
     group.submit(removal, GroupException::code, callback, nowMs, out);
   }
 
-private boolean isBehind(MemberAssignment<TopicIdPartition> current) {
+  private boolean isBehind(MemberAssignment<TopicIdPartition> current) {
     return current.epoch() < group.assignmentEpoch();
   }
 
-  private boolean hasReleasedTargetPartitions(String memberId, MemberAssignment<TopicIdPartition> current) {
+  private boolean hasReleasedTargetPartitions(
+      String memberId, MemberAssignment<TopicIdPartition> current) {
     for (TopicIdPartition partition : group.target(memberId)) {
       if (!current.assigned().containsKey(partition) && group.index.isFree(partition, memberId)) {
         return true;
@@ -191,7 +192,7 @@ private boolean isBehind(MemberAssignment<TopicIdPartition> current) {
     } catch (GroupException e) {
       return e.code();
     }
-if (group.classicMetadata(memberId) == null) {
+    if (group.classicMetadata(memberId) == null) {
       return ErrorCode.UNKNOWN_MEMBER_ID;
     }
     return generation == group.current(memberId).epoch()

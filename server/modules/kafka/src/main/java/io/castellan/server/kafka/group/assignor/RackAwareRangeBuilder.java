@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Balance has the highest priority: member loads differ by at most one. Rack locality comes
  * next, then stickiness. Running it again on its own result moves no partition.
  */
-final class RackAwareRangeAssignmentBuilder {
+final class RackAwareRangeBuilder {
   private static final Comparator<MemberLoad> BY_LOAD =
       Comparator.comparingInt((MemberLoad memberLoad) -> memberLoad.load)
           .thenComparingInt(memberLoad -> memberLoad.index);
@@ -76,8 +76,7 @@ final class RackAwareRangeAssignmentBuilder {
    * @param members at least one member, in a deterministic order
    * @param preferredRacks for each partition number, the racks whose members should consume it
    */
-  RackAwareRangeAssignmentBuilder(
-      List<AssignorMemberSpec> members, List<Set<String>> preferredRacks) {
+  RackAwareRangeBuilder(List<AssignorMemberSpec> members, List<Set<String>> preferredRacks) {
     this.preferredRacks = preferredRacks;
     this.assignees = new MemberLoad[preferredRacks.size()];
     this.minQuota = preferredRacks.size() / members.size();

@@ -23,7 +23,7 @@ import java.util.function.ToIntFunction;
  * application fixes its count, a repartition topic gets as many partitions as the largest input of
  * the subtopology that writes it. Counts therefore propagate downstream from the source topics.
  */
-final class StreamsPartitionCountCalculator {
+final class PartitionCounts {
   private final List<Subtopology> subtopologies;
   private final ToIntFunction<String> existingPartitionCount;
   private final Map<String, Integer> requiredCounts = new HashMap<>();
@@ -34,8 +34,7 @@ final class StreamsPartitionCountCalculator {
    * @param existingPartitionCount returns a topic's partition count in the cluster; 0 if it does
    *     not exist
    */
-  StreamsPartitionCountCalculator(
-      List<Subtopology> subtopologies, ToIntFunction<String> existingPartitionCount) {
+  PartitionCounts(List<Subtopology> subtopologies, ToIntFunction<String> existingPartitionCount) {
     this.subtopologies = subtopologies;
     this.existingPartitionCount = existingPartitionCount;
   }

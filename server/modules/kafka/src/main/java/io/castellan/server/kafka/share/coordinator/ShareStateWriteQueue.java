@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * A share partition's entry in the share coordinator. One record is written at a time, and requests
  * that arrive in the meantime wait. Owned by its shard.
  */
-final class ShareCoordinatorPartitionWriteQueue {
+final class ShareStateWriteQueue {
   /**
    * The maximum number of queued requests for one share partition. Only a faulty caller reaches it,
    * because callers wait for each response before they send the next request.
@@ -28,7 +28,7 @@ final class ShareCoordinatorPartitionWriteQueue {
 
   final SharePartitionKey key;
   private final Account account;
-  private final Consumer<ShareCoordinatorPartitionWriteQueue> onUnused;
+  private final Consumer<ShareStateWriteQueue> onUnused;
   private long countedBytes;
 
   /**
@@ -56,10 +56,8 @@ final class ShareCoordinatorPartitionWriteQueue {
 
   private record QueuedOperation(Operation request, Consumer<ErrorCode> onError) {}
 
-  ShareCoordinatorPartitionWriteQueue(
-      SharePartitionKey key,
-      Account account,
-      Consumer<ShareCoordinatorPartitionWriteQueue> onUnused) {
+  ShareStateWriteQueue(
+      SharePartitionKey key, Account account, Consumer<ShareStateWriteQueue> onUnused) {
     this.onUnused = onUnused;
     this.key = key;
     this.account = account;

@@ -16,7 +16,7 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 /** Tests classic protocol members in a consumer group. */
-class ClassicToConsumerProtocolAdapterTest {
+class ClassicMemberAdapterTest {
   private final ConsumerGroupSimulator simulator =
       new ConsumerGroupSimulator(1, InjectedConsumerGroupBug.NONE);
 

@@ -21,7 +21,7 @@ import java.util.function.ToIntFunction;
  * @param <P> the request's partition type
  * @param <R> the response's partition type
  */
-record ShareCoordinatorRequestSplitter<T, P, R>(
+record ShareStateRequestSplitter<T, P, R>(
     Function<T, Uuid> topicId, Function<T, List<P>> partitions, ToIntFunction<P> partitionIndex) {
 
   /** The share coordinator operation to run for one partition of a request. */
