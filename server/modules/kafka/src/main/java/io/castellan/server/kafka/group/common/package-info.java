@@ -7,6 +7,11 @@
  * request becomes a {@link io.castellan.server.kafka.group.common.GroupCoordinatorOperation}. The
  * {@link io.castellan.server.kafka.group.common.GroupStateWriteQueue} orders operations and log
  * writes, and {@link io.castellan.server.kafka.group.common.MemberTimeouts} tracks member timeouts.
+ *
+ * <p>Members, epochs and assignments are the same for the three types. Reconciliation is not: a
+ * share group revokes nothing, and a streams task can change its role without being revoked. Each
+ * type therefore chooses its own next {@link
+ * io.castellan.server.kafka.group.common.MemberAssignment}.
  */
 @NullMarked
 package io.castellan.server.kafka.group.common;
