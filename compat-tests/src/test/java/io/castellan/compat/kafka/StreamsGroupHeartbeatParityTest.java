@@ -135,6 +135,8 @@ class StreamsGroupHeartbeatParityTest {
   private static void twoMembers(StreamsHeartbeatResponseRecorder recorder) {
     Topology topology = wordCount(1, "text", "g");
     recorder.heartbeat("the first member joins", Member.of("g", "a", 0).withTopology(topology));
+    // A heartbeat that sees only one of the two new topics would bump the epoch once more.
+    recorder.awaitTopics("g-by-word", "g-counts");
     int epoch =
         recorder
             .heartbeatUntil(

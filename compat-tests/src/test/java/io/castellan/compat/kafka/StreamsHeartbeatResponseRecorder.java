@@ -3,6 +3,8 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.Await;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
 import java.io.IOException;
@@ -12,6 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Sends StreamsGroupHeartbeat requests to a broker and records the responses in a transcript. */
@@ -109,6 +112,29 @@ final class StreamsHeartbeatResponseRecorder {
                   false;
               default -> true;
             });
+  }
+
+  /** Waits until the broker's metadata has all the topics. */
+  void awaitTopics(String... names) {
+    List<Metadata.Request.Topic> topics =
+        Stream.of(names).map(name -> new Metadata.Request.Topic(Uuid.ZERO, name)).toList();
+    Await.until("the topics " + List.of(names), TIMEOUT, () -> exist(topics));
+  }
+
+  private boolean exist(List<Metadata.Request.Topic> topics) {
+    try {
+      Metadata.Response response =
+          connection.sendAndReceive(
+              ApiKey.METADATA,
+              12,
+              new Metadata.Request(topics, false, false, false),
+              Metadata.Response.class);
+      return response != null
+          && response.topics().stream()
+              .allMatch(topic -> topic.errorCode() == ErrorCode.NONE.code());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Sends a heartbeat and records the response. */
