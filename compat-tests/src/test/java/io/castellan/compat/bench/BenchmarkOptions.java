@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
  * @param loads the loads of the production phase
  * @param servers the brokers that the production phase measures
  * @param rounds the rounds of each load in the production phase
- * @param pauseSeconds how long the production phase waits before each broker and each paced floor
+ * @param pauseSeconds how long the production phase waits before each broker
  * @param seconds the duration of the soak phase
  * @param seed the seed for the soak phase's faults
  */

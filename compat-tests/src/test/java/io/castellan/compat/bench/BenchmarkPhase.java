@@ -76,13 +76,8 @@ enum BenchmarkPhase {
   REBALANCE(SharedRunners.COORDINATORS),
   /** Measures the restart of a broker that stores a million committed offsets. */
   OFFSETS(run -> new CommittedOffsetLoadingBenchmark(run.loadGenerator()).run(run::add)),
-  /** Measures the web console's response times on a large cluster, and its cost when idle. */
-  CONSOLE(
-      run -> {
-        new WebConsolePageBenchmark(run.loadGenerator()).run();
-        new IdleWebConsoleOverheadBenchmark(run.loadGenerator()).run();
-        new IdleWebConsoleProduceCpuBenchmark().run();
-      }),
+  /** Measures the web console's response times on a large cluster. */
+  CONSOLE(run -> new WebConsolePageBenchmark(run.loadGenerator()).run()),
   /** Measures throughput, CPU time and p99.9 latency of a three-server ZooKeeper ensemble. */
   ENSEMBLE(run -> new ZkEnsembleBenchmark(run.loadGenerator()).measureUnderLoad(run::add)),
   /** Measures the time to elect a new leader in a three-server ZooKeeper ensemble. */

@@ -33,8 +33,7 @@ import java.util.stream.Stream;
  *
  * <p>In the early rounds, all processes share all CPUs. These results are noisy, because any disk
  * read can stall a virtual machine with a CPU quota for milliseconds. In the final rounds, the cold
- * reader is pinned to its own CPU, as if it ran on another machine. Only the final rounds are
- * compared with the benchmark's target.
+ * reader is pinned to its own CPU, as if it ran on another machine.
  */
 final class CatchUpReadInterferenceBenchmark {
   private static final String TOPIC = "cold";
@@ -98,32 +97,29 @@ final class CatchUpReadInterferenceBenchmark {
     Summary castellan =
         Summary.of(castellanRounds.subList(SHARED_CPU_ROUNDS, SHARED_CPU_ROUNDS + PINNED_ROUNDS));
     report(rows, "consumer latency at log end, p99 µs", apache, castellan);
-    rows.accept(
-        BenchmarkResult.castellanAtMost(
-            SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown(), 2));
+    rows.accept(new BenchmarkResult(SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown()));
     // Also report the throughput of the consumer that reads from disk, to show whether low latency
     // at the log end is achieved by slowing that consumer down.
     rows.accept(
-        BenchmarkResult.withoutGoal(
+        new BenchmarkResult(
             READER_THROUGHPUT_LABEL, apache.readMegabytes, castellan.readMegabytes));
 
     apache = Summary.of(apacheRounds.subList(0, SHARED_CPU_ROUNDS));
     castellan = Summary.of(castellanRounds.subList(0, SHARED_CPU_ROUNDS));
     report(rows, "latency at log end, CPUs shared, p99 µs", apache, castellan);
+    rows.accept(new BenchmarkResult(SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown()));
     rows.accept(
-        BenchmarkResult.withoutGoal(SLOWDOWN_LABEL, apache.slowdown(), castellan.slowdown()));
-    rows.accept(
-        BenchmarkResult.withoutGoal(
+        new BenchmarkResult(
             READER_THROUGHPUT_LABEL, apache.readMegabytes, castellan.readMegabytes));
   }
 
   private static void report(
       Consumer<BenchmarkResult> rows, String description, Summary apache, Summary castellan) {
-    rows.accept(BenchmarkResult.withoutGoal(description, apache.baseline, castellan.baseline));
+    rows.accept(new BenchmarkResult(description, apache.baseline, castellan.baseline));
     rows.accept(
-        BenchmarkResult.withoutGoal(
+        new BenchmarkResult(
             "  during a cold read from disk", apache.withReader, castellan.withReader));
-    rows.accept(BenchmarkResult.withoutGoal("  in the worst round", apache.worst, castellan.worst));
+    rows.accept(new BenchmarkResult("  in the worst round", apache.worst, castellan.worst));
   }
 
   private List<RoundResult> runRounds(

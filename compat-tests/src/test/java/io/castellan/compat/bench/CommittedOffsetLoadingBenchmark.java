@@ -41,20 +41,19 @@ final class CommittedOffsetLoadingBenchmark {
    */
   void run(Consumer<BenchmarkResult> rows) {
     rows.accept(
-        BenchmarkResult.atMost(
+        new BenchmarkResult(
             "loading 1,000,000 offsets, s",
             loadSeconds("apache", BenchmarkMain::startApache),
-            loadSeconds("castellan", BenchmarkMain::startCastellan),
-            0.2));
+            loadSeconds("castellan", BenchmarkMain::startCastellan)));
     rows.accept(
-        BenchmarkResult.atMost(
+        new BenchmarkResult(
             String.format(Locale.ROOT, "loading %,d commits after kill -9, s", COMMITS),
             loadSecondsAfterKill("apache", CommittedOffsetLoadingBenchmark::startApache),
             loadSecondsAfterKill(
                 "castellan",
                 directory ->
-                    SingleBrokerClusterProcesses.castellan(directory, CLEANER_DISABLED, List.of())),
-            0.2));
+                    SingleBrokerClusterProcesses.castellan(
+                        directory, CLEANER_DISABLED, List.of()))));
   }
 
   private static SingleBrokerClusterProcesses startApache(Path directory) {

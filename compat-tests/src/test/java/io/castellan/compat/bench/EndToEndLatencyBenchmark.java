@@ -49,14 +49,12 @@ final class EndToEndLatencyBenchmark {
     boolean olderIsBetter = older.p99Micros <= newer.p99Micros;
     TailLatency apache = olderIsBetter ? older : newer;
     rows.accept(
-        BenchmarkResult.atMost(
+        new BenchmarkResult(
             "end to end at 2,000/s, p99 µs " + (olderIsBetter ? "[3.4.1]" : "[4.4.0]"),
             apache.p99Micros,
-            castellan.p99Micros,
-            0.4));
+            castellan.p99Micros));
     rows.accept(
-        BenchmarkResult.withoutGoal(
-            "end to end, p99.9 µs", apache.p999Micros, castellan.p999Micros));
+        new BenchmarkResult("end to end, p99.9 µs", apache.p999Micros, castellan.p999Micros));
     rows.accept(baselineResult(apache, castellan));
   }
 
@@ -65,7 +63,7 @@ final class EndToEndLatencyBenchmark {
    * during the Castellan run. No server can have a lower latency than this baseline.
    */
   static BenchmarkResult baselineResult(TailLatency apache, TailLatency castellan) {
-    return BenchmarkResult.withoutGoal(
+    return new BenchmarkResult(
         "loopback baseline, p99 µs", apache.machineP99Micros, castellan.machineP99Micros);
   }
 

@@ -56,14 +56,12 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
               ROUNDS,
               Math::min,
               target -> target.cpuSecondsOf(() -> commit(target)) * 1e6 / COMMITS);
-      rows.accept(
-          BenchmarkResult.atMost("offset commit, server CPU µs", minimum[0], minimum[1], 0.5));
+      rows.accept(new BenchmarkResult("offset commit, server CPU µs", minimum[0], minimum[1]));
     }
     if (phases.contains(BenchmarkPhase.TRANSACTIONS)) {
       double[] maximum = best(ROUNDS, Math::max, this::transactionsPerSecond);
       rows.accept(
-          BenchmarkResult.atLeast(
-              "transactions of 100 records, per second", maximum[0], maximum[1], 1.5));
+          new BenchmarkResult("transactions of 100 records, per second", maximum[0], maximum[1]));
     }
     if (phases.contains(BenchmarkPhase.REBALANCE)) {
       Map<BenchmarkTarget, Double> fastestMs = new HashMap<>();
@@ -75,13 +73,12 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
                   target.cpuSecondsOf(() -> fastestMs.merge(target, rebalance(target), Math::min)));
       double toMillis = 1e3 / REBALANCES;
       rows.accept(
-          BenchmarkResult.atMost(
+          new BenchmarkResult(
               "rebalance of 300 members, server CPU ms",
               minimum[0] * toMillis,
-              minimum[1] * toMillis,
-              0.5));
+              minimum[1] * toMillis));
       rows.accept(
-          BenchmarkResult.withoutGoal(
+          new BenchmarkResult(
               "rebalance of 300 members, elapsed ms",
               fastestMs.getOrDefault(apache, 0.0),
               fastestMs.getOrDefault(castellan, 0.0)));

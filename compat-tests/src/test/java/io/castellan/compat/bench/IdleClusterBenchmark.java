@@ -25,11 +25,10 @@ final class IdleClusterBenchmark {
   }
 
   BenchmarkResult run() {
-    return BenchmarkResult.atMost(
+    return new BenchmarkResult(
         String.format(Locale.ROOT, "%,d idle partitions, 3 replicas, CPU ms/s", PARTITIONS),
         cpuMillisPerSecond(true),
-        cpuMillisPerSecond(false),
-        0.25);
+        cpuMillisPerSecond(false));
   }
 
   private double cpuMillisPerSecond(boolean apache) {

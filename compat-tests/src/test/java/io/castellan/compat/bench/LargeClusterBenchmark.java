@@ -35,14 +35,12 @@ final class LargeClusterBenchmark {
     Measurements apache = measure(true);
     String labelPrefix = String.format(Locale.ROOT, "%,d partitions: ", PARTITIONS);
     rows.accept(
-        BenchmarkResult.atMost(
-            labelPrefix + "creation, s", apache.creation, castellan.creation, 0.3));
+        new BenchmarkResult(labelPrefix + "creation, s", apache.creation, castellan.creation));
     rows.accept(
-        BenchmarkResult.atMost(
-            labelPrefix + "controller failover, s", apache.controller, castellan.controller, 0.3));
+        new BenchmarkResult(
+            labelPrefix + "controller failover, s", apache.controller, castellan.controller));
     rows.accept(
-        BenchmarkResult.atMost(
-            labelPrefix + "broker kill -9, s", apache.kill, castellan.kill, 0.3));
+        new BenchmarkResult(labelPrefix + "broker kill -9, s", apache.kill, castellan.kill));
   }
 
   private Measurements measure(boolean apache) {

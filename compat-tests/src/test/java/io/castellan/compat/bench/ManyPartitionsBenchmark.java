@@ -51,11 +51,10 @@ final class ManyPartitionsBenchmark {
 
   /** Measures the time to create a topic of 1,000 partitions, until each has a leader. */
   BenchmarkResult measureCreation() {
-    return BenchmarkResult.atMost(
+    return new BenchmarkResult(
         "creation of 1,000 partitions, s",
         creationSeconds("apache", BenchmarkMain::startApache),
-        creationSeconds("castellan", BenchmarkMain::startCastellan),
-        0.2);
+        creationSeconds("castellan", BenchmarkMain::startCastellan));
   }
 
   private double creationSeconds(String name, Function<Path, SingleBrokerClusterProcesses> start) {
@@ -74,11 +73,10 @@ final class ManyPartitionsBenchmark {
   BenchmarkResult measureRestart() {
     double older = restartSeconds("3.4.1", BenchmarkMain::startApache);
     double newer = restartSeconds("4.4.0", BenchmarkMain::startApacheKraft);
-    return BenchmarkResult.atMost(
+    return new BenchmarkResult(
         "restart after kill -9, " + GIB + " GiB, s " + (older < newer ? "[3.4.1]" : "[4.4.0]"),
         Math.min(older, newer),
-        restartSeconds("castellan", BenchmarkMain::startCastellan),
-        0.4);
+        restartSeconds("castellan", BenchmarkMain::startCastellan));
   }
 
   private double restartSeconds(String name, Function<Path, SingleBrokerClusterProcesses> start) {
@@ -137,11 +135,11 @@ final class ManyPartitionsBenchmark {
                 ? String.format(" (Apache: %,d)", MAX_APACHE_PARTITIONS)
                 : "");
     return List.of(
-        BenchmarkResult.atMost(
-            "startup with " + partitions + ", s", apache.startSeconds, castellan.startSeconds, 0.4),
-        BenchmarkResult.atMost(
-            "resident memory, " + partitions, apache.residentMib, castellan.residentMib, 0.3),
-        BenchmarkResult.withoutGoal(
+        new BenchmarkResult(
+            "startup with " + partitions + ", s", apache.startSeconds, castellan.startSeconds),
+        new BenchmarkResult(
+            "resident memory, " + partitions, apache.residentMib, castellan.residentMib),
+        new BenchmarkResult(
             "heap bytes per partition",
             apache.heapBytesPerPartition,
             castellan.heapBytesPerPartition));

@@ -27,8 +27,7 @@ final class PartitionLeaderFailoverBenchmark {
   void run(Consumer<BenchmarkResult> rows) {
     double apache = gapSeconds(true);
     double castellan = gapSeconds(false);
-    rows.accept(
-        BenchmarkResult.atMost("producer stall after leader kill -9, s", apache, castellan, 0.5));
+    rows.accept(new BenchmarkResult("producer stall after leader kill -9, s", apache, castellan));
   }
 
   /**

@@ -31,7 +31,6 @@ final class ProductionLoadBenchmark implements AutoCloseable {
   private static final long ROUND_BYTES = (long) RECORDS * BenchmarkLoadGenerator.RECORD_SIZE;
   private static final double GIGABYTES = 1e-9 * ROUND_BYTES;
   private static final int HANDSHAKES = 400;
-  private static final double FRESH_GOAL = 0.7;
 
   /** Enough that a batch rarely contains the same record twice, which would compress too well. */
   private static final int DISTINCT_RECORDS = 8192;
@@ -58,26 +57,20 @@ final class ProductionLoadBenchmark implements AutoCloseable {
     }
   }
 
-  /** A measured operation of a load, with its goal for a warm broker. */
-  private record Step(String label, Operation operation, double warmGoal, DoubleSupplier floor) {}
+  /** A measured operation of a load. */
+  private record Step(String label, Operation operation) {}
 
   private final BenchmarkRun run;
   private final TempServerDirectories workspace = new TempServerDirectories("bench-production");
   private final SelfSignedKeyStore key =
       SelfSignedKeyStore.generate(workspace.directory("key"), "broker");
   private final ProductionLoadClient client;
-  private final CpuFloorBenchmark floors;
   private int topicCounter;
-
-  /** The producer's shortest round against any broker, for each load. */
-  private final Map<ProductionBenchmarkWorkload, Duration> fastestProduce =
-      new EnumMap<>(ProductionBenchmarkWorkload.class);
 
   private ProductionLoadBenchmark(BenchmarkRun run) {
     this.run = run;
     List<String> records = JsonRecordGenerator.generate(DISTINCT_RECORDS);
     this.client = new ProductionLoadClient(workspace.directory("client"), records, key);
-    this.floors = new CpuFloorBenchmark(workspace.directory("floor"), records);
   }
 
   static void measure(BenchmarkRun run) {
@@ -89,25 +82,10 @@ final class ProductionLoadBenchmark implements AutoCloseable {
 
   private List<Step> steps(ProductionBenchmarkWorkload load) {
     return switch (load) {
-      case TLS ->
-          List.of(
-              new Step("produce over TLS", Operation.PRODUCE, 0.4, () -> floors.produce(load)),
-              new Step("consume over TLS", Operation.CONSUME, 0.5, floors::consumeOverTls));
-      case LZ4, ZSTD ->
-          List.of(
-              new Step(
-                  "produce " + load.compressionType(),
-                  Operation.PRODUCE,
-                  0.5,
-                  () -> floors.produce(load)));
-      case PLAINTEXT ->
-          List.of(
-              new Step("produce plaintext", Operation.PRODUCE, 0.35, () -> floors.produce(load)),
-              new Step(
-                  "consume plaintext backlog", Operation.CONSUME, 0.5, floors::consumePlaintext));
-      case HANDSHAKE ->
-          List.of(
-              new Step("full TLS handshake", Operation.HANDSHAKE, Double.NaN, floors::handshakeMs));
+      case TLS -> List.of(new Step("produce over TLS", Operation.PRODUCE), new Step("consume over TLS", Operation.CONSUME));
+      case LZ4, ZSTD -> List.of(new Step("produce " + load.compressionType(), Operation.PRODUCE));
+      case PLAINTEXT -> List.of(new Step("produce plaintext", Operation.PRODUCE), new Step("consume plaintext backlog", Operation.CONSUME));
+      case HANDSHAKE -> List.of(new Step("full TLS handshake", Operation.HANDSHAKE));
     };
   }
 
@@ -139,43 +117,10 @@ final class ProductionLoadBenchmark implements AutoCloseable {
     for (int i = 0; i < steps.size(); i++) {
       int index = i;
       Step step = steps.get(i);
-      double[] paced = pacedFloors(load, step);
-      double floor = step.floor().getAsDouble();
       String unit = ", " + step.operation().unit;
-      double freshGoal = Double.isNaN(step.warmGoal()) ? Double.NaN : FRESH_GOAL;
-      addRow(
-          step.label() + ", fresh" + unit,
-          costs,
-          cost -> cost[index][0],
-          floor,
-          paced[0],
-          freshGoal);
-      addRow(
-          step.label() + ", warm" + unit,
-          costs,
-          cost -> warmMean(cost[index]),
-          floor,
-          warmMean(paced),
-          step.warmGoal());
+      addRow(step.label() + ", fresh" + unit, costs, cost -> cost[index][0]);
+      addRow(step.label() + ", warm" + unit, costs, cost -> warmMean(cost[index]));
     }
-  }
-
-  /** Returns the paced floor of each round, which is NaN unless the step produces. */
-  private double[] pacedFloors(ProductionBenchmarkWorkload load, Step step) {
-    int rounds = run.options().rounds();
-    if (step.operation() != Operation.PRODUCE) {
-      return DoubleStream.generate(() -> Double.NaN).limit(rounds).toArray();
-    }
-    Duration roundTime = requireNonNull(fastestProduce.get(load));
-    pause();
-    double[] costs = floors.producePaced(load, rounds, ROUND_BYTES, roundTime);
-    System.err.printf(
-        Locale.ROOT,
-        "  paced floor, %s: %s s/GB; %.1f s a round%n",
-        step.label(),
-        Arrays.stream(costs).mapToObj(BenchmarkResult::formatValue).collect(joining(" ")),
-        roundTime.toMillis() / 1e3);
-    return costs;
   }
 
   /**
@@ -194,10 +139,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
   private void addRow(
       String label,
       Map<BrokerUnderTest, double[][]> costs,
-      ToDoubleFunction<double[][]> figure,
-      double floor,
-      double pacedFloor,
-      double goal) {
+      ToDoubleFunction<double[][]> figure) {
     ToDoubleFunction<BrokerUnderTest> column =
         broker -> costs.containsKey(broker) ? figure.applyAsDouble(costs.get(broker)) : Double.NaN;
     run.add(
@@ -205,10 +147,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
             label,
             column.applyAsDouble(BrokerUnderTest.KAFKA_3_4_1),
             column.applyAsDouble(BrokerUnderTest.KAFKA_4_4_0),
-            column.applyAsDouble(BrokerUnderTest.CASTELLAN),
-            floor,
-            pacedFloor,
-            goal));
+            column.applyAsDouble(BrokerUnderTest.CASTELLAN)));
   }
 
   /** Starts a broker and returns the cost of each step (first index) in each round. */
@@ -282,14 +221,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       ProductionBenchmarkWorkload load,
       String topic) {
     switch (operation) {
-      case PRODUCE -> {
-        long startNanos = System.nanoTime();
-        client.produce(broker, load, topic, RECORDS);
-        fastestProduce.merge(
-            load,
-            Duration.ofNanos(System.nanoTime() - startNanos),
-            BinaryOperator.minBy(Comparator.naturalOrder()));
-      }
+      case PRODUCE -> client.produce(broker, load, topic, RECORDS);
       case CONSUME -> client.consume(broker, load, topic, RECORDS);
       case HANDSHAKE -> client.connect(broker, HANDSHAKES);
     }

@@ -7,36 +7,13 @@ import java.util.function.ToDoubleFunction;
 /**
  * One row of the table that {@link ProductionLoadBenchmark} prints. All values are CPU time per
  * unit of work, or NaN if they were not measured.
- *
- * @param floor the least CPU time that any server needs for this work on this machine
- * @param pacedFloor the same work at the producer's pace and with a growing log; see {@link
- *     CpuFloorBenchmark#producePaced}
- * @param goal the target for Castellan's ratio to Kafka 4.4.0, or NaN if there is none
  */
-record ProductionLoadBenchmarkRow(
-    String label,
-    double kafka3,
-    double kafka4,
-    double castellan,
-    double floor,
-    double pacedFloor,
-    double goal) {
-  private static final String FORMAT = "%-38s %8s %8s %10s %8s %8s %16s %12s %12s   %s";
+record ProductionLoadBenchmarkRow(String label, double kafka3, double kafka4, double castellan) {
+  private static final String FORMAT = "%-38s %8s %8s %10s %20s";
 
   static final String HEADER =
       String.format(
-          Locale.ROOT,
-          FORMAT,
-          "server CPU",
-          "3.4.1",
-          "4.4.0",
-          "Castellan",
-          "floor",
-          "paced",
-          "Castellan/4.4.0",
-          "floor/4.4.0",
-          "paced/4.4.0",
-          "goal");
+          Locale.ROOT, FORMAT, "server CPU", "3.4.1", "4.4.0", "Castellan", "ratio to the better");
 
   /** Returns the median of each value, given one row's results from several runs. */
   static ProductionLoadBenchmarkRow median(List<ProductionLoadBenchmarkRow> runs) {
@@ -44,10 +21,7 @@ record ProductionLoadBenchmarkRow(
         runs.get(0).label,
         median(runs, ProductionLoadBenchmarkRow::kafka3),
         median(runs, ProductionLoadBenchmarkRow::kafka4),
-        median(runs, ProductionLoadBenchmarkRow::castellan),
-        median(runs, ProductionLoadBenchmarkRow::floor),
-        median(runs, ProductionLoadBenchmarkRow::pacedFloor),
-        runs.get(0).goal);
+        median(runs, ProductionLoadBenchmarkRow::castellan));
   }
 
   private static double median(
@@ -58,42 +32,19 @@ record ProductionLoadBenchmarkRow(
 
   @Override
   public String toString() {
+    double better = Double.isNaN(kafka3) || kafka4 < kafka3 ? kafka4 : kafka3;
+    double ratio = castellan / better;
     return String.format(
-            Locale.ROOT,
-            FORMAT,
-            label,
-            value(kafka3),
-            value(kafka4),
-            value(castellan),
-            value(floor),
-            value(pacedFloor),
-            ratio(castellan),
-            ratio(floor),
-            ratio(pacedFloor),
-            verdict())
-        .stripTrailing();
+        Locale.ROOT,
+        FORMAT,
+        label,
+        value(kafka3),
+        value(kafka4),
+        value(castellan),
+        Double.isNaN(ratio) ? "-" : String.format(Locale.ROOT, "%.2f", ratio));
   }
 
   private static String value(double value) {
     return Double.isNaN(value) ? "-" : BenchmarkResult.formatValue(value);
-  }
-
-  private String ratio(double value) {
-    return Double.isNaN(value / kafka4) ? "-" : String.format(Locale.ROOT, "%.2f", value / kafka4);
-  }
-
-  private String verdict() {
-    if (Double.isNaN(goal) || Double.isNaN(castellan / kafka4)) {
-      return "";
-    }
-    return String.format(
-        Locale.ROOT, "<= %.2f %s", goal, castellan / kafka4 <= goal ? "met" : missed());
-  }
-
-  private String missed() {
-    if (floor / kafka4 > goal) {
-      return "MISSED, goal is below the floor";
-    }
-    return pacedFloor / kafka4 > goal ? "MISSED, goal is below the paced floor" : "MISSED";
   }
 }

@@ -22,7 +22,7 @@ import javax.net.ssl.TrustManagerFactory;
  * tools in one JVM that stays warm between runs.
  */
 final class ProductionLoadClient implements AutoCloseable {
-  static final int BATCH_BYTES = 64 * 1024;
+  private static final int BATCH_BYTES = 64 * 1024;
 
   /** The JDK's first choice. It is fixed so that all brokers do the same work. */
   private static final String CIPHER_SUITE = "TLS_AES_256_GCM_SHA384";

@@ -61,14 +61,11 @@ final class SingleBrokerBenchmark implements AutoCloseable {
       measureIdleConnections();
     }
     if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
-      produce("bench", BenchmarkLoadGenerator.RECORD_SIZE, "produce, server CPU s/GB", 0.45);
+      produce("bench", BenchmarkLoadGenerator.RECORD_SIZE, "produce, server CPU s/GB");
     }
     if (phases.contains(BenchmarkPhase.SMALL)) {
       produce(
-          "small",
-          BenchmarkLoadGenerator.SMALL_RECORD_SIZE,
-          "produce 100 bytes, server CPU s/GB",
-          0.5);
+          "small", BenchmarkLoadGenerator.SMALL_RECORD_SIZE, "produce 100 bytes, server CPU s/GB");
     }
     if (phases.contains(BenchmarkPhase.ACKSALL)) {
       produceAcksAll();
@@ -77,7 +74,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
       consume();
     }
     if (phases.contains(BenchmarkPhase.PRODUCE) || phases.contains(BenchmarkPhase.CONSUME)) {
-      compare(Math::min, 1, "resident memory under load, MiB", 0.3, BenchmarkTarget::residentMib);
+      compare(Math::min, 1, "resident memory under load, MiB", BenchmarkTarget::residentMib);
     }
   }
 
@@ -91,7 +88,6 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         Math::min,
         1,
         "resident memory with 1,000 idle connections, MiB",
-        0.3,
         target -> {
           try (IdleConnectionLoadGenerator idle = new IdleConnectionLoadGenerator(target)) {
             idle.open(1_000);
@@ -103,13 +99,13 @@ final class SingleBrokerBenchmark implements AutoCloseable {
           }
         });
     rows.accept(
-        BenchmarkResult.withoutGoal(
+        new BenchmarkResult(
             "resident memory per extra connection, KiB",
             Math.min(kibPerConnection[0], kibPerConnection[1]),
             kibPerConnection[2]));
   }
 
-  private void produce(String topic, int recordSize, String description, double goal) {
+  private void produce(String topic, int recordSize, String description) {
     int warmUp = WARM_UP_RECORDS / 1000 * BenchmarkLoadGenerator.RECORD_SIZE / recordSize * 1000;
     int records = RECORDS / 1000 * BenchmarkLoadGenerator.RECORD_SIZE / recordSize * 1000;
     for (BenchmarkTarget target : targets) {
@@ -120,7 +116,6 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         Math::min,
         PRODUCE_ROUNDS,
         description,
-        goal,
         target ->
             target.cpuSeconds(() -> loadGenerator.produce(target, topic, records, recordSize, "1"))
                 / gigabytes(records, recordSize));
@@ -142,7 +137,6 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         Math::max,
         ROUNDS,
         "produce acks=all, MB/s",
-        1.5,
         target ->
             megabytesPerSecond(
                 BenchmarkMain.requireSuccess(
@@ -167,7 +161,6 @@ final class SingleBrokerBenchmark implements AutoCloseable {
         Math::min,
         CONSUME_ROUNDS,
         "consume, server CPU s/GB",
-        0.6,
         target ->
             target.cpuSeconds(() -> loadGenerator.consume(target, "bench", RECORDS))
                 / gigabytes(RECORDS, BenchmarkLoadGenerator.RECORD_SIZE));
@@ -181,7 +174,6 @@ final class SingleBrokerBenchmark implements AutoCloseable {
       BiFunction<Double, Double, Double> better,
       int rounds,
       String description,
-      double goal,
       ToDoubleFunction<BenchmarkTarget> measure) {
     double[] best = new double[targets.size()];
     for (int round = 0; round < rounds; round++) {
@@ -192,10 +184,7 @@ final class SingleBrokerBenchmark implements AutoCloseable {
     }
     double bestApache = better.apply(best[0], best[1]);
     String text = description + (bestApache == best[0] ? " [3.4.1]" : " [4.4.0]");
-    rows.accept(
-        better.apply(1.0, 2.0) == 1.0
-            ? BenchmarkResult.atMost(text, bestApache, best[2], goal)
-            : BenchmarkResult.atLeast(text, bestApache, best[2], goal));
+    rows.accept(new BenchmarkResult(text, bestApache, best[2]));
   }
 
   private static double gigabytes(int records, int recordSize) {

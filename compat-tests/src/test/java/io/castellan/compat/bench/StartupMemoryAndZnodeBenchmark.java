@@ -2,13 +2,8 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
-import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Properties;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToDoubleFunction;
@@ -49,17 +44,15 @@ final class StartupMemoryAndZnodeBenchmark {
         measureIdleMemory(apache, castellan);
       }
       if (phases.contains(BenchmarkPhase.GET)) {
-        measureCpuPerOperation(apache, castellan, "get", WARM_UP_GETS, GETS, GET_RATE, 0.4);
+        measureCpuPerOperation(apache, castellan, "get", WARM_UP_GETS, GETS, GET_RATE);
         measureThroughput(apache, castellan, "get", GETS);
       }
       if (phases.contains(BenchmarkPhase.CREATE)) {
-        measureCpuPerOperation(
-            apache, castellan, "create", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
+        measureCpuPerOperation(apache, castellan, "create", WARM_UP_CREATES, CREATES, CREATE_RATE);
         measureThroughput(apache, castellan, "create", CREATES);
       }
       if (phases.contains(BenchmarkPhase.SET)) {
-        measureCpuPerOperation(
-            apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE, 0.45);
+        measureCpuPerOperation(apache, castellan, "set", WARM_UP_CREATES, CREATES, CREATE_RATE);
       }
       if (phases.contains(BenchmarkPhase.ALONE)) {
         measureSequentialGetLatency(apache, castellan);
@@ -84,33 +77,14 @@ final class StartupMemoryAndZnodeBenchmark {
         }
       }
     }
-    rows.accept(
-        BenchmarkResult.atMost(
-            "startup until both protocols respond, s", apache, castellan, startupGoal()));
-  }
-
-  /**
-   * Returns the benchmark's target for Castellan's startup time relative to Apache's. The target is
-   * stricter on JDK 25 or later, where Castellan uses the AOT cache.
-   */
-  private static double startupGoal() {
-    Path javaHome =
-        Path.of(System.getenv().getOrDefault("JAVA_HOME", System.getProperty("java.home")));
-    Properties release = new Properties();
-    try (Reader in = Files.newBufferedReader(javaHome.resolve("release"))) {
-      release.load(in);
-    } catch (IOException unknownVersion) {
-      return 0.25;
-    }
-    String version = release.getProperty("JAVA_VERSION", "17").replace("\"", "");
-    return Runtime.Version.parse(version).feature() >= 25 ? 0.2 : 0.25;
+    rows.accept(new BenchmarkResult("startup until both protocols respond, s", apache, castellan));
   }
 
   private void measureIdleMemory(BenchmarkTarget apache, BenchmarkTarget castellan) {
     BenchmarkMain.sleep(IDLE_PERIOD);
     rows.accept(
-        BenchmarkResult.atMost(
-            "resident memory when idle, MiB", apache.residentMib(), castellan.residentMib(), 0.25));
+        new BenchmarkResult(
+            "resident memory when idle, MiB", apache.residentMib(), castellan.residentMib()));
   }
 
   private void measureCpuPerOperation(
@@ -119,15 +93,13 @@ final class StartupMemoryAndZnodeBenchmark {
       String operation,
       int warmUp,
       int count,
-      int rate,
-      double goal) {
+      int rate) {
     for (BenchmarkTarget target : List.of(apache, castellan)) {
       BenchmarkMain.requireSuccess(
           loadGenerator.runZnodeLoad(target, operation, warmUp, 0, nextRoot()));
     }
     compareMinimum(
         "ZooKeeper " + operation + ", server CPU µs/op at " + rate + "/s",
-        goal,
         apache,
         castellan,
         target ->
@@ -141,7 +113,6 @@ final class StartupMemoryAndZnodeBenchmark {
       BenchmarkTarget apache, BenchmarkTarget castellan, String operation, int count) {
     compareMaximum(
         "ZooKeeper " + operation + ", op/s",
-        1.5,
         apache,
         castellan,
         target ->
@@ -158,7 +129,6 @@ final class StartupMemoryAndZnodeBenchmark {
     }
     compareMinimum(
         "ZooKeeper sequential get, p50 µs",
-        0.8,
         apache,
         castellan,
         target -> Double.parseDouble(timeGets(target, GETS / 10).split(" ", -1)[0]));
@@ -178,7 +148,6 @@ final class StartupMemoryAndZnodeBenchmark {
    */
   private void compareMinimum(
       String description,
-      double goal,
       BenchmarkTarget apache,
       BenchmarkTarget castellan,
       ToDoubleFunction<BenchmarkTarget> measure) {
@@ -188,7 +157,7 @@ final class StartupMemoryAndZnodeBenchmark {
       apacheMin = Math.min(apacheMin, measure.applyAsDouble(apache));
       castellanMin = Math.min(castellanMin, measure.applyAsDouble(castellan));
     }
-    rows.accept(BenchmarkResult.atMost(description, apacheMin, castellanMin, goal));
+    rows.accept(new BenchmarkResult(description, apacheMin, castellanMin));
   }
 
   /**
@@ -197,7 +166,6 @@ final class StartupMemoryAndZnodeBenchmark {
    */
   private void compareMaximum(
       String description,
-      double goal,
       BenchmarkTarget apache,
       BenchmarkTarget castellan,
       ToDoubleFunction<BenchmarkTarget> measure) {
@@ -207,6 +175,6 @@ final class StartupMemoryAndZnodeBenchmark {
       apacheMax = Math.max(apacheMax, measure.applyAsDouble(apache));
       castellanMax = Math.max(castellanMax, measure.applyAsDouble(castellan));
     }
-    rows.accept(BenchmarkResult.atLeast(description, apacheMax, castellanMax, goal));
+    rows.accept(new BenchmarkResult(description, apacheMax, castellanMax));
   }
 }

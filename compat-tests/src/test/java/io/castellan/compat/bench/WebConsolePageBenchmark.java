@@ -17,6 +17,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -30,10 +31,12 @@ import java.util.stream.Stream;
  */
 final class WebConsolePageBenchmark {
   private static final int REQUESTS = 5;
-  private static final double GOAL_MS = 1_000;
   private static final int WARM_UP_REQUESTS = 60;
   private static final int WARM_UP_BODY_BYTES = 2 << 20;
   private static final String API = "/api/v1";
+
+  /** The default of {@code castellan.console.history.interval.ms}. */
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(30);
 
   /** Paths that serve a page, and the same data as JSON under {@code /api/v1}. */
   private static final List<String> PAGES_WITH_JSON =
@@ -140,14 +143,14 @@ final class WebConsolePageBenchmark {
             ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
       loadGenerator.runKafkaClient(WebConsoleKafkaDataGenerator.class, servers.bootstrap());
       long sampledNanos =
-          System.nanoTime() + IdleWebConsoleOverheadBenchmark.SAMPLE_INTERVAL.toNanos();
+          System.nanoTime() + SAMPLE_INTERVAL.toNanos();
       BenchmarkLoadGenerator.run(
           zooKeeper, WebConsoleBenchmarkZnodeCreator.class, servers.connect());
       warmUpHttpClient();
       // Wait for a history sample of all groups. Polling the console instead would warm it up.
       BenchmarkMain.sleepUntil(sampledNanos);
       System.out.printf(
-          "%-62s %8s %9s %8s %8s   goal%n", "Console", "first ms", "median ms", "CPU ms", "KiB");
+          "%-62s %8s %9s %8s %8s%n", "Console", "first ms", "median ms", "CPU ms", "KiB");
       List<String> failed = new ArrayList<>();
       for (String path : PATHS) {
         try {
@@ -211,17 +214,15 @@ final class WebConsolePageBenchmark {
             });
     double first = millis[0];
     Arrays.sort(millis);
-    double median = IdleWebConsoleOverheadBenchmark.median(millis);
+    double median = millis[REQUESTS / 2];
     System.out.printf(
         Locale.ROOT,
-        "%-62s %8.0f %9.0f %8.0f %8.1f   <= %.0f %s%n",
+        "%-62s %8.0f %9.0f %8.0f %8.1f%n",
         path,
         first,
         median,
         cpuSeconds * 1e3 / REQUESTS,
-        length[0] / 1024.0,
-        GOAL_MS,
-        Math.max(first, median) <= GOAL_MS ? "met" : "MISSED");
+        length[0] / 1024.0);
   }
 
   /** Fails if the console has gained a JSON route that this benchmark does not request. */

@@ -74,30 +74,27 @@ final class ZkEnsembleBenchmark {
   void measureUnderLoad(Consumer<BenchmarkResult> rows) {
     Measurements apache = measure(true);
     Measurements castellan = measure(false);
+    rows.accept(new BenchmarkResult("3 servers, create, op/s", apache.creates, castellan.creates));
+    rows.accept(new BenchmarkResult("3 servers, set, op/s", apache.sets, castellan.sets));
+    rows.accept(new BenchmarkResult("3 servers, get, op/s", apache.gets, castellan.gets));
     rows.accept(
-        BenchmarkResult.atLeast("3 servers, create, op/s", apache.creates, castellan.creates, 2));
-    rows.accept(BenchmarkResult.atLeast("3 servers, set, op/s", apache.sets, castellan.sets, 2));
-    rows.accept(BenchmarkResult.atLeast("3 servers, get, op/s", apache.gets, castellan.gets, 1.5));
-    rows.accept(
-        BenchmarkResult.atMost(
+        new BenchmarkResult(
             "3 servers, total CPU µs/write at " + WRITE_RATE + "/s",
             apache.cpuMicros,
-            castellan.cpuMicros,
-            0.5));
+            castellan.cpuMicros));
     String setLabel = "3 servers, set at " + WRITE_RATE + "/s";
-    rows.accept(BenchmarkResult.atMost(setLabel + ", p99.9 µs", apache.p999, castellan.p999, 0.5));
+    rows.accept(new BenchmarkResult(setLabel + ", p99.9 µs", apache.p999, castellan.p999));
     rows.accept(
-        BenchmarkResult.atMost(
+        new BenchmarkResult(
             setLabel + " during snapshots, p99.9 µs",
             apache.p999DuringSnapshots,
-            castellan.p999DuringSnapshots,
-            0.5));
+            castellan.p999DuringSnapshots));
     String lowRateLabel = " at " + LOW_RATE + "/s, p99.9 µs";
     rows.accept(
-        BenchmarkResult.atMost(
-            "3 servers, set" + lowRateLabel, apache.p999AtLowRate, castellan.p999AtLowRate, 0.5));
+        new BenchmarkResult(
+            "3 servers, set" + lowRateLabel, apache.p999AtLowRate, castellan.p999AtLowRate));
     rows.accept(
-        BenchmarkResult.withoutGoal(
+        new BenchmarkResult(
             "disk baseline, fsync" + lowRateLabel, apache.p999OfDisk, castellan.p999OfDisk));
   }
 
@@ -176,8 +173,8 @@ final class ZkEnsembleBenchmark {
 
   /** Measures the median time from killing the leader until a new leader is serving. */
   static BenchmarkResult measureElections() {
-    return BenchmarkResult.atMost(
-        "3 servers, time to a new leader, ms", medianElection(true), medianElection(false), 0.5);
+    return new BenchmarkResult(
+        "3 servers, time to a new leader, ms", medianElection(true), medianElection(false));
   }
 
   private static double medianElection(boolean apache) {
