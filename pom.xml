@@ -25,6 +25,7 @@
     <module>server</module>
     <module>testkit</module>
     <module>compat-tests</module>
+    <module>compat-tests/bench</module>
   </modules>
 
   <properties>

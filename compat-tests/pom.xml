@@ -120,16 +120,18 @@
               <outputFile>${project.build.directory}/castellan.classpath</outputFile>
             </configuration>
           </execution>
-          <!-- The class path of bin/castellan bench, besides this module's classes. -->
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <!-- Shares the harness with the benchmark. Maven resolves this jar even when it skips the tests. -->
           <execution>
-            <id>bench-class-path</id>
-            <phase>process-test-resources</phase>
             <goals>
-              <goal>build-classpath</goal>
+              <goal>test-jar</goal>
             </goals>
             <configuration>
-              <includeScope>test</includeScope>
-              <outputFile>${project.build.directory}/bench.classpath</outputFile>
+              <skip>false</skip>
             </configuration>
           </execution>
         </executions>

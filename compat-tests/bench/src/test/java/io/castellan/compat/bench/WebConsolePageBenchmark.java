@@ -142,8 +142,7 @@ final class WebConsolePageBenchmark {
         ApacheCliToolRunner zooKeeper =
             ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
       loadGenerator.runKafkaClient(WebConsoleKafkaDataGenerator.class, servers.bootstrap());
-      long sampledNanos =
-          System.nanoTime() + SAMPLE_INTERVAL.toNanos();
+      long sampledNanos = System.nanoTime() + SAMPLE_INTERVAL.toNanos();
       BenchmarkLoadGenerator.run(
           zooKeeper, WebConsoleBenchmarkZnodeCreator.class, servers.connect());
       warmUpHttpClient();

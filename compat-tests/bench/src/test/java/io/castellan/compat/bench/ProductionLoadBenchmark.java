@@ -1,21 +1,14 @@
 package io.castellan.compat.bench;
 
-import static java.util.Objects.requireNonNull;
-import static java.util.stream.Collectors.joining;
-
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.time.Duration;
 import java.util.Arrays;
-import java.util.Comparator;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.function.BinaryOperator;
-import java.util.function.DoubleSupplier;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.DoubleStream;
 
 /**
  * Measures the server CPU time of encrypted, compressed and plaintext traffic, on a freshly started
@@ -82,9 +75,15 @@ final class ProductionLoadBenchmark implements AutoCloseable {
 
   private List<Step> steps(ProductionBenchmarkWorkload load) {
     return switch (load) {
-      case TLS -> List.of(new Step("produce over TLS", Operation.PRODUCE), new Step("consume over TLS", Operation.CONSUME));
+      case TLS ->
+          List.of(
+              new Step("produce over TLS", Operation.PRODUCE),
+              new Step("consume over TLS", Operation.CONSUME));
       case LZ4, ZSTD -> List.of(new Step("produce " + load.compressionType(), Operation.PRODUCE));
-      case PLAINTEXT -> List.of(new Step("produce plaintext", Operation.PRODUCE), new Step("consume plaintext backlog", Operation.CONSUME));
+      case PLAINTEXT ->
+          List.of(
+              new Step("produce plaintext", Operation.PRODUCE),
+              new Step("consume plaintext backlog", Operation.CONSUME));
       case HANDSHAKE -> List.of(new Step("full TLS handshake", Operation.HANDSHAKE));
     };
   }
@@ -137,9 +136,7 @@ final class ProductionLoadBenchmark implements AutoCloseable {
   }
 
   private void addRow(
-      String label,
-      Map<BrokerUnderTest, double[][]> costs,
-      ToDoubleFunction<double[][]> figure) {
+      String label, Map<BrokerUnderTest, double[][]> costs, ToDoubleFunction<double[][]> figure) {
     ToDoubleFunction<BrokerUnderTest> column =
         broker -> costs.containsKey(broker) ? figure.applyAsDouble(costs.get(broker)) : Double.NaN;
     run.add(
