@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * @param phases the phases to run, in the order of their declaration
  * @param runs how often to run them; the median is reported
  * @param loads the loads of the production phase
- * @param servers the brokers that the production phase measures
+ * @param servers the brokers that the production and backlog phases measure
  * @param rounds the rounds of each load in the production phase
  * @param pauseSeconds how long the production phase waits before each broker
  * @param seconds the duration of the soak phase
@@ -35,21 +35,21 @@ record BenchmarkOptions(
     int seed) {
   private static final int MAX_NUMBER = 999_999_999;
 
-  /** The command-line options that apply to only one benchmark phase. */
-  private static final Map<String, BenchmarkPhase> PHASE_OPTIONS =
+  /** The command-line options that apply to only some benchmark phases. */
+  private static final Map<String, List<BenchmarkPhase>> PHASE_OPTIONS =
       Map.of(
           "--load",
-          BenchmarkPhase.PRODUCTION,
+          List.of(BenchmarkPhase.PRODUCTION),
           "--server",
-          BenchmarkPhase.PRODUCTION,
+          List.of(BenchmarkPhase.PRODUCTION, BenchmarkPhase.BACKLOG),
           "--rounds",
-          BenchmarkPhase.PRODUCTION,
+          List.of(BenchmarkPhase.PRODUCTION),
           "--pause",
-          BenchmarkPhase.PRODUCTION,
+          List.of(BenchmarkPhase.PRODUCTION),
           "--seconds",
-          BenchmarkPhase.SOAK,
+          List.of(BenchmarkPhase.SOAK),
           "--seed",
-          BenchmarkPhase.SOAK);
+          List.of(BenchmarkPhase.SOAK));
 
   /**
    * Parses the arguments.
@@ -98,12 +98,14 @@ record BenchmarkOptions(
       }
     }
     for (String argument : arguments) {
-      BenchmarkPhase required = PHASE_OPTIONS.get(argument);
-      if (required != null && !phases.contains(required)) {
+      List<BenchmarkPhase> required = PHASE_OPTIONS.get(argument);
+      if (required != null && required.stream().noneMatch(phases::contains)) {
         throw new IllegalArgumentException(
             argument
                 + " applies only to the "
-                + lowerCase(required)
+                + required.stream()
+                    .map(BenchmarkOptions::lowerCase)
+                    .collect(Collectors.joining(" or "))
                 + " phase. Add that phase to the command");
       }
     }

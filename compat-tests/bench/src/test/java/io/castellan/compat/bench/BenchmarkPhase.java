@@ -23,6 +23,8 @@ enum BenchmarkPhase {
   ACKSALL(SharedRunners.SINGLE_BROKER),
   /** Consumes 1 KiB records with consumer-perf-test. */
   CONSUME(SharedRunners.SINGLE_BROKER),
+  /** Measures how fast one consumer reads six partitions, from the page cache and from disk. */
+  BACKLOG(BacklogBenchmark::measure),
   /** Measures the CPU time of TLS, compressed and plaintext traffic, on fresh and warm brokers. */
   PRODUCTION(ProductionLoadBenchmark::measure),
   /** Measures end-to-end latency at 2,000 records per second. */
@@ -56,6 +58,8 @@ enum BenchmarkPhase {
   SET(SharedRunners.ZOOKEEPER),
   /** Measures the median latency of sequential getData requests. */
   ALONE(SharedRunners.ZOOKEEPER),
+  /** Measures the time until the last of 300 watchers of one znode has its event. */
+  FANOUT(WatchFanOutBenchmark::measure),
   /** Measures p99.9 write latency during snapshots of a million znodes. Takes minutes. */
   SNAPSHOT(
       run ->

@@ -8,10 +8,11 @@ import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The brokers that {@link ProductionLoadBenchmark} compares. */
+/** The brokers that {@link ProductionLoadBenchmark} and {@link BacklogBenchmark} compare. */
 enum BrokerUnderTest {
   KAFKA_3_4_1("3.4.1"),
   KAFKA_4_4_0("4.4.0"),
@@ -21,8 +22,10 @@ enum BrokerUnderTest {
    * A running broker. Closing it kills it and deletes its data.
    *
    * @param clientPort the port for the load: the TLS listener's, if the broker has one
+   * @param directory has the broker's configuration and logs
    */
-  record Running(BenchmarkTarget target, int clientPort, TempServerDirectories workspace)
+  record Running(
+      BenchmarkTarget target, int clientPort, Path directory, TempServerDirectories workspace)
       implements AutoCloseable {
     String bootstrap() {
       return "127.0.0.1:" + clientPort;
@@ -57,6 +60,7 @@ enum BrokerUnderTest {
    */
   Running start(@Nullable SelfSignedKeyStore key) {
     TempServerDirectories workspace = new TempServerDirectories("bench-" + label);
+    Path directory = workspace.directory("broker");
     int port = PortAllocator.free();
     int metadataPort = PortAllocator.free();
     int clientPort = key == null ? port : PortAllocator.free();
@@ -75,7 +79,7 @@ enum BrokerUnderTest {
           case KAFKA_3_4_1 ->
               ApacheServerLauncher.kafka(
                   ApacheRelease.KAFKA_3_4_1,
-                  workspace.directory("kafka"),
+                  directory,
                   port,
                   "127.0.0.1:" + metadataPort,
                   config,
@@ -83,14 +87,14 @@ enum BrokerUnderTest {
           case KAFKA_4_4_0 ->
               ApacheServerLauncher.kraft(
                   ApacheRelease.KAFKA_4_4_0,
-                  workspace.directory("kafka"),
+                  directory,
                   port,
                   metadataPort,
                   config,
                   BenchmarkMain.KAFKA_JVM);
           case CASTELLAN ->
               CastellanProcessLauncher.combined(
-                  workspace.directory("castellan"),
+                  directory,
                   metadataPort,
                   port,
                   config,
@@ -99,7 +103,7 @@ enum BrokerUnderTest {
     SingleBrokerClusterProcesses servers =
         new SingleBrokerClusterProcesses(
             zooKeeper == null ? broker : zooKeeper, broker, metadataPort, port, broker.startTime());
-    return new Running(new BenchmarkTarget(label, servers), clientPort, workspace);
+    return new Running(new BenchmarkTarget(label, servers), clientPort, directory, workspace);
   }
 
   private List<String> tlsConfig(

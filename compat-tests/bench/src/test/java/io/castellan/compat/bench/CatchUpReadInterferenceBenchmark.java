@@ -21,7 +21,6 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 
 /**
  * Measures how a cold reader affects the latency of a consumer at the log end. A cold reader is a
@@ -135,7 +134,7 @@ final class CatchUpReadInterferenceBenchmark {
             loadGenerator.produce(target, TOPIC, RECORDS, BenchmarkLoadGenerator.RECORD_SIZE, "1"));
         // Evict the log from the page cache once before measuring. The first eviction is slow,
         // because all data must be flushed to disk.
-        LinuxBenchmarkEnvironment.evictFromPageCache(logFiles(directory));
+        LinuxBenchmarkEnvironment.evictFromPageCache(directory, TOPIC);
         List<RoundResult> rounds = measure(servers, tail, reader, directory);
         rounds.forEach(round -> System.err.println(name + " " + round));
         return rounds;
@@ -167,7 +166,7 @@ final class CatchUpReadInterferenceBenchmark {
       if (round == FIRST_PINNED_ROUND) {
         LinuxBenchmarkEnvironment.pinToDedicatedCpu(readerPid, otherPids);
       }
-      LinuxBenchmarkEnvironment.evictFromPageCache(logFiles(directory));
+      LinuxBenchmarkEnvironment.evictFromPageCache(directory, TOPIC);
       if (round >= WARM_UP_ROUNDS && System.nanoTime() > readsAt[round] - nanos(MEASURED_SECONDS)) {
         throw new IllegalStateException(
             "Round " + round + ": the log was not evicted from the page cache in time");
@@ -255,17 +254,6 @@ final class CatchUpReadInterferenceBenchmark {
   private static LongBuffer readLatencyTrace(Path trace) {
     try {
       return ByteBuffer.wrap(Files.readAllBytes(trace)).asLongBuffer();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  /** Returns the topic's segment and index files. */
-  private static List<Path> logFiles(Path directory) {
-    try (Stream<Path> files = Files.walk(directory)) {
-      return files
-          .filter(file -> file.toString().matches(".*/" + TOPIC + "-0/[0-9]+\\.(log|index)"))
-          .toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

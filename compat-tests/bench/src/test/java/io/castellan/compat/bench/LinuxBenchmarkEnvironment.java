@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Linux-specific benchmark helpers: page cache eviction, CPU pinning and {@code /proc} statistics.
@@ -21,10 +22,19 @@ final class LinuxBenchmarkEnvironment {
   private LinuxBenchmarkEnvironment() {}
 
   /**
-   * Evicts files from the page cache. They are flushed first, because only clean pages can be
-   * evicted.
+   * Evicts the logs of a topic below a directory from the page cache. They are flushed first,
+   * because only clean pages can be evicted.
    */
-  static void evictFromPageCache(List<Path> files) {
+  static void evictFromPageCache(Path directory, String topic) {
+    List<Path> files;
+    try (Stream<Path> all = Files.walk(directory)) {
+      files =
+          all.filter(
+                  file -> file.toString().matches(".*/" + topic + "-[0-9]+/[0-9]+\\.(log|index)"))
+              .toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     List<String> sync = new ArrayList<>(List.of("sync"));
     files.forEach(file -> sync.add(file.toString()));
     run(sync);

@@ -96,7 +96,10 @@ final class ProductionLoadBenchmark implements AutoCloseable {
     try (BrokerUnderTest.Running tlsBroker = BrokerUnderTest.CASTELLAN.start(key)) {
       BrokerUnderTest.Running plaintextBroker =
           new BrokerUnderTest.Running(
-              tlsBroker.target(), tlsBroker.target().servers().kafkaPort(), tlsBroker.workspace());
+              tlsBroker.target(),
+              tlsBroker.target().servers().kafkaPort(),
+              tlsBroker.directory(),
+              tlsBroker.workspace());
       for (ProductionBenchmarkWorkload load : run.options().loads()) {
         String topic = createTopic(tlsBroker);
         for (Step step : steps(load)) {
