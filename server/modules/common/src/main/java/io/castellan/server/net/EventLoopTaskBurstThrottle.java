@@ -3,24 +3,26 @@ package io.castellan.server.net;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jctools.queues.MpscUnboundedArrayQueue;
 
 /**
- * Runs tasks on an event loop in order, a few at a time and interleaved with the loop's other work.
- * This keeps a burst of thousands of tasks, such as a watch event for every connection, from
- * delaying that other work. Thread-safe.
+ * Runs tasks on an event loop in order, in batches, between which the loop polls its sockets. This
+ * keeps a burst of thousands of tasks, such as a watch event for every connection, from delaying
+ * that other work. Thread-safe.
  *
  * <p>Tasks accumulate until {@link #flush} is called, so that the event loop is woken once per
  * burst instead of once per task.
  */
 public final class EventLoopTaskBurstThrottle implements Executor {
   /**
-   * The number of queued tasks that this executor runs before it yields the event loop. The number
-   * is small so that socket I/O is not delayed: Netty may run 64 such batches before it polls the
-   * sockets again.
+   * The number of tasks that run before the loop polls its sockets: a few milliseconds of socket
+   * writes. Each poll finds the requests of the watchers that were just notified, and the remaining
+   * watchers wait for those. The limit is therefore a count: a time limit would poll most often
+   * when the server is slowest, such as just after its start.
    */
-  static final int BATCH = 2;
+  static final int BATCH = 512;
 
   private static final int CHUNK = 256;
 
@@ -62,8 +64,10 @@ public final class EventLoopTaskBurstThrottle implements Executor {
       task.run();
     }
     scheduled.set(false);
-    // Schedule another batch for the remaining tasks, including any that were queued while this
-    // batch was pending or running.
-    flush();
+    // The remaining tasks include any that were queued while this batch was pending or running.
+    if (!tasks.isEmpty() && scheduled.compareAndSet(false, true)) {
+      // Unlike execute(), schedule() lets the event loop poll its sockets before the task runs.
+      loop.schedule(this::runBatch, 0, TimeUnit.NANOSECONDS);
+    }
   }
 }

@@ -14,7 +14,7 @@ class EventLoopTaskBurstThrottleTest {
   private static final int TASKS = 10_000;
 
   @Test
-  void largeBurstOfTasksDoesNotDelayOtherEventLoopTasks() throws Exception {
+  void otherEventLoopTasksWaitForOneBatchOfABurst() throws Exception {
     try (NettyTransport transport = NettyTransport.open("paced", 1)) {
       EventLoop loop = transport.eventLoops().next();
       EventLoopTaskBurstThrottle executor = new EventLoopTaskBurstThrottle(loop);
@@ -31,7 +31,7 @@ class EventLoopTaskBurstThrottleTest {
             executor.flush();
             loop.execute(() -> ranBefore.complete(ran.size()));
           });
-      assertTrue(ranBefore.get(10, TimeUnit.SECONDS) <= EventLoopTaskBurstThrottle.BATCH);
+      assertEquals(EventLoopTaskBurstThrottle.BATCH, ranBefore.get(10, TimeUnit.SECONDS));
       List<Integer> order = all.get(10, TimeUnit.SECONDS);
       assertEquals(TASKS, order.size());
       for (int i = 0; i < TASKS; i++) {
