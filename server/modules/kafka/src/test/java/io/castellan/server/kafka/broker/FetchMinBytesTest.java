@@ -54,9 +54,26 @@ class FetchMinBytesTest {
     }
   }
 
+  private static Fetch.Request.Topic topic(String name, int maxBytes) {
+    return new Fetch.Request.Topic(
+        name,
+        Uuid.ZERO,
+        List.of(
+            new Fetch.Request.Partition(0, -1, 0, -1, -1, maxBytes, Uuid.ZERO, Long.MAX_VALUE)));
+  }
+
   private int send(int minBytes, int maxBytes, int partitionMaxBytes) throws IOException {
-    Fetch.Request.Partition partition =
-        new Fetch.Request.Partition(0, -1, 0, -1, -1, partitionMaxBytes, Uuid.ZERO, Long.MAX_VALUE);
+    return send(minBytes, maxBytes, 0, -1, List.of(topic("t", partitionMaxBytes)), List.of());
+  }
+
+  private int send(
+      int minBytes,
+      int maxBytes,
+      int sessionId,
+      int epoch,
+      List<Fetch.Request.Topic> topics,
+      List<Fetch.Request.ForgottenTopic> removed)
+      throws IOException {
     return client.send(
         ApiKey.FETCH,
         12,
@@ -68,10 +85,10 @@ class FetchMinBytesTest {
             minBytes,
             maxBytes,
             (byte) 0,
-            0,
-            -1,
-            List.of(new Fetch.Request.Topic("t", Uuid.ZERO, List.of(partition))),
-            List.of(),
+            sessionId,
+            epoch,
+            topics,
+            removed,
             ""));
   }
 
@@ -97,6 +114,33 @@ class FetchMinBytesTest {
       int minBytes, int maxBytes, int partitionMaxBytes, int batches) throws IOException {
     Fetch.Response.PartitionData found = receive(send(minBytes, maxBytes, partitionMaxBytes));
     assertEquals(batches * BATCH_BYTES, Objects.requireNonNull(found.records()).sizeInBytes());
+  }
+
+  @Test
+  void idlePartitionDoesNotHoldUpABacklogThatTheConsumerLeftOut() throws Exception {
+    broker.createTopic("idle", 1, Map.of());
+    int full =
+        send(
+            1,
+            100_000,
+            0,
+            0,
+            List.of(topic("t", BATCH_BYTES), topic("idle", BATCH_BYTES)),
+            List.of());
+    int sessionId = ((Fetch.Response) client.receive(ApiKey.FETCH, 12, full)).sessionId();
+
+    int idleOnly =
+        send(
+            1,
+            100_000,
+            sessionId,
+            1,
+            List.of(),
+            List.of(new Fetch.Request.ForgottenTopic("t", Uuid.ZERO, List.of(0))));
+
+    Fetch.Response response = (Fetch.Response) client.receive(ApiKey.FETCH, 12, idleOnly);
+    assertEquals(0, response.errorCode());
+    assertEquals(List.of(), response.responses());
   }
 
   @Test

@@ -61,7 +61,8 @@ final class DelayedFetch {
                 : Integer.MAX_VALUE);
     // Cap the fetch's minBytes at its maxBytes, because a larger minimum could never be reached.
     this.minBytes = Math.min(Math.max(request.minBytes(), 0), this.maxBytes);
-    this.deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(request.maxWaitMs());
+    this.deadlineNanos =
+        System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(fetchContext.maxWaitMs());
   }
 
   void start() {

@@ -27,6 +27,7 @@ public final class FetchContext {
   private final boolean follower;
   private final boolean usesTopicIds;
   private final int epoch;
+  private final int maxWaitMs;
   private List<FetchRequestPartition> partitions;
 
   private FetchContext(
@@ -46,6 +47,7 @@ public final class FetchContext {
     this.usesTopicIds = usesTopicIds;
     this.partitions = partitions;
     this.epoch = epoch;
+    this.maxWaitMs = session == null ? request.maxWaitMs() : session.maxWaitMs(request.maxWaitMs());
   }
 
   /**
@@ -94,6 +96,11 @@ public final class FetchContext {
   /** Returns the id of the existing session that this request continues, or 0. */
   public int sessionId() {
     return session == null ? FetchSessionCache.NO_SESSION : session.id();
+  }
+
+  /** Returns how long the request may wait for records; see {@link FetchSession#maxWaitMs}. */
+  int maxWaitMs() {
+    return maxWaitMs;
   }
 
   /** Returns true if the request has neither a session nor partitions. */

@@ -18,6 +18,7 @@ public final class FetchRequestPartition {
   private Fetch.Request.Partition request;
   private long highWatermark = NOT_SENT;
   private long logStartOffset = NOT_SENT;
+  private boolean backlog;
 
   /**
    * The queue through which this partition tells its fetch session that it has changed and must be
@@ -103,6 +104,12 @@ public final class FetchRequestPartition {
     boolean failed = response.errorCode() != ErrorCode.NONE.code() || diverges(response);
     highWatermark = failed ? NOT_SENT : response.highWatermark();
     logStartOffset = response.logStartOffset();
+    backlog = recordsBytes(response) >= Math.max(1, request.partitionMaxBytes());
+  }
+
+  /** Returns true if the records last sent reached this partition's size limit, so more follow. */
+  boolean hasBacklog() {
+    return backlog;
   }
 
   /**

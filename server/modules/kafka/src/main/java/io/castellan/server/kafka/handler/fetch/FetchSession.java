@@ -23,6 +23,8 @@ final class FetchSession {
   /** The epoch of a session's first incremental request. */
   static final int FIRST_EPOCH = 1;
 
+  private static final long NEVER = Long.MIN_VALUE;
+
   /** Identifies a partition within a fetch session. */
   record Key(String topic, Uuid topicId, int partition) implements Comparable<Key> {
     // The generated equals and hashCode are slow until the JIT has optimized their method handles.
@@ -66,6 +68,10 @@ final class FetchSession {
 
   private final FetchSessionDirtyPartitions wakeups = new FetchSessionDirtyPartitions();
   private long lastWakeAllMs;
+
+  /** When a consumer last removed a partition on which it has a backlog. */
+  private long backlogRemovedMs = NEVER;
+
   private int epoch = FIRST_EPOCH;
   private volatile long lastUsedMs;
   private volatile int size;
@@ -144,7 +150,7 @@ final class FetchSession {
   }
 
   /** Applies the added, updated and forgotten partitions of an incremental fetch request. */
-  void update(Fetch.Request request) {
+  void update(Fetch.Request request, long nowMs) {
     for (Fetch.Request.Topic topic : request.topics()) {
       for (Fetch.Request.Partition requested : topic.partitions()) {
         Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
@@ -167,10 +173,28 @@ final class FetchSession {
         if (forgotten != null) {
           active.remove(forgotten);
           forgotten.detachFromSession();
+          if (!follower && forgotten.hasBacklog()) {
+            backlogRemovedMs = nowMs;
+          }
         }
       }
     }
     size = partitions.size();
+  }
+
+  /**
+   * Returns how long the current request may wait for records, which can be less than it asks for.
+   *
+   * <p>The Java consumer of Kafka 3.9 removes a partition from its session while it has records of
+   * that partition buffered, and it has one fetch in flight per broker. A fetch of the remaining,
+   * idle partitions would hold up the backlog for all of {@code fetch.max.wait.ms} (KAFKA-17182).
+   * The wait is therefore no longer than the time since the removal. It doubles with each empty
+   * response, so a partition that was paused or revoked costs about ten of those.
+   */
+  int maxWaitMs(int requestedMs) {
+    return backlogRemovedMs == NEVER
+        ? requestedMs
+        : (int) Math.min(requestedMs, Math.max(1, lastUsedMs - backlogRemovedMs));
   }
 
   private void add(FetchRequestPartition partition) {

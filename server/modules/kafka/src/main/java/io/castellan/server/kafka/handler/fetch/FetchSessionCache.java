@@ -110,7 +110,8 @@ public final class FetchSessionCache {
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     int before = session.size();
-    session.update(request);
+    long nowMs = clock.monotonicMs();
+    session.update(request, nowMs);
     if (session.size() > before && partitionCount() > MAX_PARTITIONS) {
       sessions.remove(session.id(), session);
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
@@ -120,7 +121,6 @@ public final class FetchSessionCache {
       return FetchContext.full(
           this, request, usesTopicIds, requestedPartitions(request), FINAL_EPOCH);
     }
-    long nowMs = clock.monotonicMs();
     session.advance(nowMs);
     session.wakeAll(nowMs, maxParkMs);
     return FetchContext.incremental(this, request, session);

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.Test;
  */
 class FetchSessionCacheTest {
   private static final long MAX_PARK_MS = 3000;
+  private static final int MAX_WAIT_MS = 500;
+  private static final int PARTITION_MAX_BYTES = 1000;
 
   private long nowMs = 1_000_000;
   private final Clock clock =
@@ -268,6 +270,29 @@ class FetchSessionCacheTest {
     assertEquals(2, sessions.count());
   }
 
+  @Test
+  void waitIsNoLongerThanTheTimeSinceAPartitionWithBacklogWasRemoved() {
+    FetchContext removal = removePartitionAfterSending(PARTITION_MAX_BYTES);
+    assertEquals(1, removal.maxWaitMs());
+    nowMs += 40;
+    assertEquals(40, open(removal.sessionId(), 2, List.of()).maxWaitMs());
+    nowMs += MAX_WAIT_MS;
+    assertEquals(MAX_WAIT_MS, open(removal.sessionId(), 3, List.of()).maxWaitMs());
+  }
+
+  @Test
+  void removingAPartitionWithoutBacklogKeepsTheRequestedWait() {
+    assertEquals(MAX_WAIT_MS, removePartitionAfterSending(PARTITION_MAX_BYTES - 1).maxWaitMs());
+  }
+
+  private FetchContext removePartitionAfterSending(int bytes) {
+    FetchContext full = sessions.newContext(request(0, 0, topics(2), List.of()), false);
+    int id = full.finish(responses(full, 7, bytes)).sessionId();
+    List<Fetch.Request.ForgottenTopic> removed =
+        List.of(new Fetch.Request.ForgottenTopic("t", Uuid.ZERO, List.of(1)));
+    return sessions.newContext(request(id, 1, List.of(), removed), false);
+  }
+
   private FetchContext.Result fullFetch(int count) {
     FetchContext context = sessions.newContext(request(0, 0, topics(count), List.of()), false);
     return context.finish(responses(context, 7, 0));
@@ -317,7 +342,7 @@ class FetchSessionCacheTest {
 
   private static Fetch.Request.Partition partitionRequest(int partition, long offset) {
     return new Fetch.Request.Partition(
-        partition, -1, offset, -1, -1, 1000, Uuid.ZERO, Long.MAX_VALUE);
+        partition, -1, offset, -1, -1, PARTITION_MAX_BYTES, Uuid.ZERO, Long.MAX_VALUE);
   }
 
   private static Fetch.Request request(
@@ -329,7 +354,7 @@ class FetchSessionCacheTest {
         null,
         -1,
         new Fetch.Request.ReplicaState(-1, -1),
-        0,
+        MAX_WAIT_MS,
         0,
         0,
         (byte) 0,
