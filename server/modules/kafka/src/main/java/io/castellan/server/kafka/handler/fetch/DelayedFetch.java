@@ -144,8 +144,8 @@ final class DelayedFetch {
    * the other connections of its event loop.
    */
   private void readFromDisk(FetchRequestLogReader attempt) {
-    UncachedFetchResponseRecordsFactory backfill =
-        UncachedFetchResponseRecordsFactory.create(backfillScheduler, params.replica() != null);
+    ColdFetchRecords backfill =
+        ColdFetchRecords.create(backfillScheduler, params.replica() != null);
     attempt
         .deferredReads()
         .forEachAsync(

@@ -229,7 +229,7 @@ final class FetchRequestLogReader {
    * they will be down-converted. May block on disk.
    */
   void readDeferred(
-      BlockingFetchPartitionReads.Read read, UncachedFetchResponseRecordsFactory backfill) {
+      BlockingFetchPartitionReads.Read read, ColdFetchRecords backfill) {
     PartitionFetchResult result =
         // If the log was truncated while this read was queued, the broker has lost leadership, so
         // fail the read.

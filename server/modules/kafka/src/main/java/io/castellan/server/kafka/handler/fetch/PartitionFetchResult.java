@@ -133,7 +133,7 @@ record PartitionFetchResult(
    *
    * @param executor the disk read threads of the partition's log directory
    */
-  PartitionFetchResult loaded(UncachedFetchResponseRecordsFactory backfill, Executor executor) {
+  PartitionFetchResult loaded(ColdFetchRecords backfill, Executor executor) {
     if (slice == null || slice.isRecentlyWritten()) {
       return this;
     }

@@ -21,11 +21,10 @@ import org.slf4j.LoggerFactory;
  * the caught-up consumers. Prefetching is then disabled: it costs CPU time, which could get the
  * whole process throttled under a CPU quota.
  */
-final class UncachedFetchResponseRecordsFactory {
+final class ColdFetchRecords {
   private record ReadAhead(LogSegmentSlice after, Executor executor) {}
 
-  private static final Logger log =
-      LoggerFactory.getLogger(UncachedFetchResponseRecordsFactory.class);
+  private static final Logger log = LoggerFactory.getLogger(ColdFetchRecords.class);
 
   /**
    * The size up to which a partition's fetched records are sent at once, without rate limiting.
@@ -37,7 +36,7 @@ final class UncachedFetchResponseRecordsFactory {
   private final boolean readsAhead;
   private final List<ReadAhead> readAheads = new ArrayList<>();
 
-  private UncachedFetchResponseRecordsFactory(@Nullable Executor scheduler, boolean readsAhead) {
+  private ColdFetchRecords(@Nullable Executor scheduler, boolean readsAhead) {
     this.scheduler = scheduler;
     this.readsAhead = readsAhead;
   }
@@ -53,11 +52,9 @@ final class UncachedFetchResponseRecordsFactory {
    * @param forFollower whether the fetch is from a follower. Followers are never rate-limited here,
    *     because producers wait for replication and the replication quota already applies.
    */
-  static UncachedFetchResponseRecordsFactory create(
-      CatchUpFetchThrottler scheduler, boolean forFollower) {
+  static ColdFetchRecords create(CatchUpFetchThrottler scheduler, boolean forFollower) {
     boolean paced = scheduler.isThrottling();
-    return new UncachedFetchResponseRecordsFactory(
-        paced && !forFollower ? scheduler : null, !paced);
+    return new ColdFetchRecords(paced && !forFollower ? scheduler : null, !paced);
   }
 
   /**

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests when a Fetch response with old records that are not in the page cache is throttled. */
-class UncachedFetchResponseRecordsFactoryTest {
+class ColdFetchRecordsTest {
   private final ArrayDeque<Runnable> loop = new ArrayDeque<>();
   private final CatchUpFetchThrottler scheduler =
       new CatchUpFetchThrottler((delayNanos, task) -> loop.add(task), new ManualClock(), 25);
@@ -40,7 +40,7 @@ class UncachedFetchResponseRecordsFactoryTest {
   private final FileChannel file;
   private final LogSegmentSlice slice;
 
-  UncachedFetchResponseRecordsFactoryTest(@TempDir Path root) throws IOException {
+  ColdFetchRecordsTest(@TempDir Path root) throws IOException {
     slice = PartitionLogTestReader.slice(root, 300_000);
     stored = Files.readAllBytes(slice.path());
     file = slice.channel();
@@ -60,8 +60,7 @@ class UncachedFetchResponseRecordsFactoryTest {
     Process evict =
         new ProcessBuilder("dd", "if=" + slice.path(), "iflag=nocache", "count=0").start();
     assertEquals(0, evict.waitFor());
-    UncachedFetchResponseRecordsFactory backfill =
-        UncachedFetchResponseRecordsFactory.create(scheduler, false);
+    ColdFetchRecords backfill = ColdFetchRecords.create(scheduler, false);
     parts.add(
         assertInstanceOf(
             FileRegion.class,
@@ -73,8 +72,7 @@ class UncachedFetchResponseRecordsFactoryTest {
   @Test
   void followerFetchFromDiskIsNeverThrottled() throws IOException {
     scheduler.onTailRead();
-    UncachedFetchResponseRecordsFactory backfill =
-        UncachedFetchResponseRecordsFactory.create(scheduler, true);
+    ColdFetchRecords backfill = ColdFetchRecords.create(scheduler, true);
     parts.add(
         assertInstanceOf(
             FileRegion.class, backfill.toPayload(slice, Runnable::run).transfer(stored.length)));
@@ -98,7 +96,7 @@ class UncachedFetchResponseRecordsFactoryTest {
 
   private Object pacedPayload() {
     scheduler.onTailRead();
-    return UncachedFetchResponseRecordsFactory.create(scheduler, false)
+    return ColdFetchRecords.create(scheduler, false)
         .toPayload(slice, Runnable::run)
         .transfer(stored.length);
   }
