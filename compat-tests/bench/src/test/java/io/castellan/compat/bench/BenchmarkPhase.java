@@ -36,7 +36,7 @@ enum BenchmarkPhase {
   /** Measures the CPU time of three brokers with 3,000 idle partitions. */
   QUIET(run -> run.add(new IdleClusterBenchmark(run.loadGenerator()).run())),
   /** Measures how long a producer waits for a new leader when one of three brokers is killed. */
-  GAP(run -> new PartitionLeaderFailoverBenchmark(run.loadGenerator()).run(run::add)),
+  GAP(run -> new LeaderFailoverBenchmark(run.loadGenerator()).run(run::add)),
   /** Measures controller and leader failover with 10,000 partitions on three brokers. */
   FAILOVER(run -> new LargeClusterBenchmark(run.loadGenerator()).run(run::add)),
   /** Measures the creation of a topic with 1,000 partitions. */
@@ -47,7 +47,7 @@ enum BenchmarkPhase {
   MANY(
       run -> new ManyPartitionsBenchmark(run.loadGenerator()).startupAndMemory().forEach(run::add)),
   /** Measures latency at the log end while another consumer reads the log from disk. */
-  COLD(run -> new CatchUpReadInterferenceBenchmark(run.loadGenerator()).run(run::add)),
+  COLD(run -> new ColdReadBenchmark(run.loadGenerator()).run(run::add)),
   /** Runs ZooKeeper getData at a fixed rate, then at maximum rate. */
   GET(SharedRunners.ZOOKEEPER),
   /**
@@ -79,7 +79,7 @@ enum BenchmarkPhase {
   /** Measures rebalances of a classic group with 300 members. */
   REBALANCE(SharedRunners.COORDINATORS),
   /** Measures the restart of a broker that stores a million committed offsets. */
-  OFFSETS(run -> new CommittedOffsetLoadingBenchmark(run.loadGenerator()).run(run::add)),
+  OFFSETS(run -> new OffsetLoadingBenchmark(run.loadGenerator()).run(run::add)),
   /** Measures the web console's response times on a large cluster. */
   CONSOLE(run -> new WebConsolePageBenchmark(run.loadGenerator()).run()),
   /** Measures throughput, CPU time and p99.9 latency of a three-server ZooKeeper ensemble. */
@@ -98,15 +98,15 @@ enum BenchmarkPhase {
       Selection.ONLY_BY_NAME),
   /** Measures 1,000 and 10,000 connections. */
   SCALE_CONNECTIONS(
-      run -> ScaleBenchmark.measure(run, new ManyKafkaConnectionsBenchmarkScenario()),
+      run -> ScaleBenchmark.measure(run, new ConnectionScaleScenario()),
       Selection.ONLY_BY_NAME),
   /** Measures 1,000 and 10,000 groups. */
   SCALE_GROUPS(
-      run -> ScaleBenchmark.measure(run, new ManyConsumerGroupsBenchmarkScenario()),
+      run -> ScaleBenchmark.measure(run, new GroupScaleScenario()),
       Selection.ONLY_BY_NAME),
   /** Measures 1,000,000 and 10,000,000 znodes. */
   SCALE_ZNODES(
-      run -> ScaleBenchmark.measure(run, new ManyZnodesBenchmarkScenario(run.loadGenerator())),
+      run -> ScaleBenchmark.measure(run, new ZnodeScaleScenario(run.loadGenerator())),
       Selection.ONLY_BY_NAME),
   /**
    * Runs the soak test. It prints its own report and adds nothing to the benchmark's result table.
@@ -143,8 +143,8 @@ enum BenchmarkPhase {
 
     static final Runner COORDINATORS =
         run -> {
-          try (GroupAndTxnCoordinatorBenchmark coordinators =
-              new GroupAndTxnCoordinatorBenchmark(run.loadGenerator())) {
+          try (CoordinatorBenchmark coordinators =
+              new CoordinatorBenchmark(run.loadGenerator())) {
             coordinators.run(run.options().phases(), run::add);
           }
         };

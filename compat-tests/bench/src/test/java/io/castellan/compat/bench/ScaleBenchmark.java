@@ -21,9 +21,9 @@ final class ScaleBenchmark {
   static void measureAll(BenchmarkRun run) {
     measure(run, PartitionScaleScenario.manySmallTopics());
     measure(run, PartitionScaleScenario.fewLargeTopics());
-    measure(run, new ManyKafkaConnectionsBenchmarkScenario());
-    measure(run, new ManyConsumerGroupsBenchmarkScenario());
-    measure(run, new ManyZnodesBenchmarkScenario(run.loadGenerator()));
+    measure(run, new ConnectionScaleScenario());
+    measure(run, new GroupScaleScenario());
+    measure(run, new ZnodeScaleScenario(run.loadGenerator()));
   }
 
   static void measure(BenchmarkRun run, ScaleScenario scenario) {

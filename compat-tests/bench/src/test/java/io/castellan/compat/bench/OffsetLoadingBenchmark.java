@@ -16,7 +16,7 @@ import java.util.function.Function;
  * Castellan and Apache Kafka 3.4.1. The two cases are a million distinct offsets, and millions of
  * commits to a few offsets.
  */
-final class CommittedOffsetLoadingBenchmark {
+final class OffsetLoadingBenchmark {
   private static final int RESTARTS = 3;
   private static final int PARTITIONS = 1_000;
   private static final int GROUPS = 1_000;
@@ -29,7 +29,7 @@ final class CommittedOffsetLoadingBenchmark {
 
   private final BenchmarkLoadGenerator loadGenerator;
 
-  CommittedOffsetLoadingBenchmark(BenchmarkLoadGenerator loadGenerator) {
+  OffsetLoadingBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 
@@ -48,7 +48,7 @@ final class CommittedOffsetLoadingBenchmark {
     rows.accept(
         new BenchmarkResult(
             String.format(Locale.ROOT, "loading %,d commits after kill -9, s", COMMITS),
-            loadSecondsAfterKill("apache", CommittedOffsetLoadingBenchmark::startApache),
+            loadSecondsAfterKill("apache", OffsetLoadingBenchmark::startApache),
             loadSecondsAfterKill(
                 "castellan",
                 directory ->

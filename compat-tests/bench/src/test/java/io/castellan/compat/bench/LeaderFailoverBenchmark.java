@@ -8,7 +8,7 @@ import java.util.function.Consumer;
  * Measures how long a producer stalls when its partition leader is killed, on three brokers with
  * default timeouts.
  */
-final class PartitionLeaderFailoverBenchmark {
+final class LeaderFailoverBenchmark {
   private static final String TOPIC = "replicated";
   private static final int PARTITIONS = 3;
 
@@ -20,7 +20,7 @@ final class PartitionLeaderFailoverBenchmark {
 
   private final BenchmarkLoadGenerator loadGenerator;
 
-  PartitionLeaderFailoverBenchmark(BenchmarkLoadGenerator loadGenerator) {
+  LeaderFailoverBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 

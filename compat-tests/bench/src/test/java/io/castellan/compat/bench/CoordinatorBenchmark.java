@@ -14,7 +14,7 @@ import java.util.function.DoubleBinaryOperator;
 import java.util.function.ToDoubleFunction;
 
 /** Compares the group and transaction coordinators of Castellan and Apache Kafka 3.4.1. */
-final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
+final class CoordinatorBenchmark implements AutoCloseable {
   private static final int ROUNDS = 3;
   private static final int COMMITTING_GROUPS = 8;
   private static final int COMMITS = 20_000;
@@ -38,7 +38,7 @@ final class GroupAndTxnCoordinatorBenchmark implements AutoCloseable {
    * Starts the Apache and Castellan servers, and creates a test topic and the offsets topic on
    * each.
    */
-  GroupAndTxnCoordinatorBenchmark(BenchmarkLoadGenerator loadGenerator) {
+  CoordinatorBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
     this.apache = new BenchmarkTarget("apache", BenchmarkMain.startApache(workspace));
     this.castellan = new BenchmarkTarget("castellan", BenchmarkMain.startCastellan(workspace));

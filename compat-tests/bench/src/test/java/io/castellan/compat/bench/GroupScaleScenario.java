@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
  * committed offsets. A failover or restart ends when one broker has reloaded every group: it
  * accepts the member's heartbeat and returns the offsets.
  */
-final class ManyConsumerGroupsBenchmarkScenario implements ScaleScenario {
+final class GroupScaleScenario implements ScaleScenario {
   private static final String TOPIC = "orders";
   private static final int PARTITIONS = 10;
   private static final long OFFSET = 42;

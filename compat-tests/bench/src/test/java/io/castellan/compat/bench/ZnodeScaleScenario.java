@@ -10,13 +10,13 @@ import java.util.List;
  * Measures an ensemble of three servers with 10,000,000 znodes. They have only 10 bytes of data
  * each, so that three copies of the tree fit one machine.
  */
-final class ManyZnodesBenchmarkScenario implements ScaleScenario {
+final class ZnodeScaleScenario implements ScaleScenario {
   private static final int DATA_BYTES = 10;
   private static final int HEAP_GIB = 3;
 
   private final BenchmarkLoadGenerator loadGenerator;
 
-  ManyZnodesBenchmarkScenario(BenchmarkLoadGenerator loadGenerator) {
+  ZnodeScaleScenario(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 

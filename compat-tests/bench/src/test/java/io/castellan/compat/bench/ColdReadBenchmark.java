@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
  * read can stall a virtual machine with a CPU quota for milliseconds. In the final rounds, the cold
  * reader is pinned to its own CPU, as if it ran on another machine.
  */
-final class CatchUpReadInterferenceBenchmark {
+final class ColdReadBenchmark {
   private static final String TOPIC = "cold";
   private static final String SLOWDOWN_LABEL = "  slowdown factor";
   private static final String READER_THROUGHPUT_LABEL = "  cold reader throughput, MB/s";
@@ -51,7 +51,7 @@ final class CatchUpReadInterferenceBenchmark {
 
   private final BenchmarkLoadGenerator loadGenerator;
 
-  CatchUpReadInterferenceBenchmark(BenchmarkLoadGenerator loadGenerator) {
+  ColdReadBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;
   }
 

@@ -12,7 +12,7 @@ import java.util.List;
  * Measures 10,000 plaintext Kafka connections to one process that runs ZooKeeper and a broker. A
  * restart ends when all of them have reconnected.
  */
-final class ManyKafkaConnectionsBenchmarkScenario implements ScaleScenario {
+final class ConnectionScaleScenario implements ScaleScenario {
   private static final int METADATA_REQUESTS = 10;
 
   @Override
