@@ -192,6 +192,19 @@ class ClientToolLaunchersTest {
   }
 
   @Test
+  void helperScriptsOfEarlierReleasesKeepTheirPaths() throws Exception {
+    Path copy =
+        Files.writeString(
+            home.resolve("bin/edited.sh"),
+            "#!/usr/bin/env bash\n. \"${0%/*}/castellan-env.sh\" && echo \"$CASTELLAN_HOME\"\n");
+    assertTrue(copy.toFile().setExecutable(true));
+
+    assertEquals(new ScriptResult(0, home + "\n", ""), run(Map.of(), "edited.sh"));
+    assertEquals(
+        run(Map.of(), "castellan", "tools", "list"), run(Map.of(), "castellan-tools.sh", "list"));
+  }
+
+  @Test
   void listCommandShowsInstalledApacheReleasesAndTheirTools() throws Exception {
     List<String> lines = run(Map.of(), "castellan", "tools", "list").out().lines().toList();
 
