@@ -1,5 +1,8 @@
 package io.castellan.server;
 
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.startup.ConfigCheckCommand;
 import io.castellan.server.startup.EnvVarConfigLoader;
 import io.castellan.server.startup.OpenListeners;
@@ -7,9 +10,6 @@ import io.castellan.server.startup.ReadyFile;
 import io.castellan.server.startup.ServerCommandLineOptions;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.config.ConfigException;
-import io.castellan.server.logging.LogMessageEscaper;
-import io.castellan.server.metrics.CastellanVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -1,5 +1,14 @@
 package io.castellan.server;
 
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ConsoleService;
 import io.castellan.server.service.QuorumService;
@@ -7,39 +16,17 @@ import io.castellan.server.service.Service;
 import io.castellan.server.service.ZooKeeperService;
 import io.castellan.server.startup.ServerConfig;
 import io.castellan.server.startup.SyncStatusFile;
-import java.util.function.Supplier;
-import io.castellan.kafka.protocol.record.Compression;
-import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.HostPort;
-import io.castellan.server.config.ZkThreadCounts;
-import io.castellan.server.config.ZooCfg;
-import io.castellan.server.config.ZooKeeperConnect;
-import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.kafka.broker.KafkaBroker;
-import io.castellan.server.kafka.common.BrokerClusterJoinException;
-import io.castellan.server.kafka.zk.membership.MisparsedZkChrootDetector;
-import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
-import io.castellan.server.kraft.MetadataQuorum;
-import io.castellan.server.lane.Clock;
-import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
-import io.castellan.server.net.ChannelSecurityInitializer;
-import io.castellan.server.net.NettyTransport;
-import io.castellan.server.storage.BundledNativeLibraryLoader;
+import io.castellan.server.storage.NativeLibraries;
 import io.castellan.server.storage.StorageException;
-import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
-import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.netty.channel.epoll.Epoll;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -67,7 +54,7 @@ public final class Node implements AutoCloseable {
   /** The services besides the console, in the order in which they start. */
   private final List<Service> servers = new ArrayList<>();
 
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
   private final List<String> summary = new ArrayList<>();
 
   private final boolean haltsOnFailure;
@@ -96,7 +83,9 @@ public final class Node implements AutoCloseable {
     brokerService =
         config.broker() == null
             ? null
-            : add(new BrokerService(config, zooKeeper, quorum, this::onLaneFailure, this::onAllLogDirsOffline));
+            : add(
+                new BrokerService(
+                    config, zooKeeper, quorum, this::onLaneFailure, this::onAllLogDirsOffline));
     String defaultListener =
         haltsOnFailure ? System.getProperty(ConsoleService.DEFAULT_LISTENER_PROPERTY) : null;
     console = new ConsoleService(config, defaultListener, this::broker, zooKeeper);
@@ -130,7 +119,8 @@ public final class Node implements AutoCloseable {
    * @throws Exception if the controllers reject the node, or startup fails for any other reason
    */
   public static Node start(KraftConfig config) throws Exception {
-    return new Node(new ServerConfig(null, config.broker(), config, List.of()), false).startOrClose();
+    return new Node(new ServerConfig(null, config.broker(), config, List.of()), false)
+        .startOrClose();
   }
 
   /**
@@ -193,9 +183,9 @@ public final class Node implements AutoCloseable {
       fallbacks.addAll(broker.logs().dirs());
     }
     Stream.of("/tmp", "/var/tmp", "/dev/shm").map(Path::of).forEach(fallbacks::add);
-    BundledNativeLibraryLoader.setFallbackDirectories(fallbacks);
+    NativeLibraries.setFallbackDirectories(fallbacks);
     if (NettyTransport.mayUseEpoll() && System.getProperty("os.name", "").equals("Linux")) {
-      BundledNativeLibraryLoader.loadNetty(Epoll::isAvailable);
+      NativeLibraries.loadNetty(Epoll::isAvailable);
     }
   }
 

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.config.Endpoint;
-import io.castellan.server.kafka.network.ControllerListenerAuthenticationHandler;
+import io.castellan.server.kafka.network.ControllerAuthHandler;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.castellan.server.net.NettyTransport;
@@ -76,9 +76,8 @@ final class ControllerListener {
         new ChannelInitializer<Channel>() {
           @Override
           protected void initChannel(Channel channel) {
-            ControllerListenerAuthenticationHandler authentication =
-                ControllerListenerAuthenticationHandler.install(
-                    channel, endpoint.name(), auth, codecs);
+            ControllerAuthHandler authentication =
+                ControllerAuthHandler.install(channel, endpoint.name(), auth, codecs);
             channel.pipeline().addLast(new HelloHandler(authentication));
           }
         });
@@ -104,11 +103,11 @@ final class ControllerListener {
 
   /** Reads the {@link ControllerHandshakeRequest}. Owned by the connection's event loop. */
   private final class HelloHandler extends SimpleChannelInboundHandler<ByteBuf> {
-    private final ControllerListenerAuthenticationHandler authentication;
+    private final ControllerAuthHandler authentication;
     private @Nullable Future<?> timeout;
     private boolean rejected;
 
-    HelloHandler(ControllerListenerAuthenticationHandler authentication) {
+    HelloHandler(ControllerAuthHandler authentication) {
       this.authentication = authentication;
     }
 

@@ -10,7 +10,7 @@ import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
@@ -47,9 +47,9 @@ public final class MetadataQuorum implements AutoCloseable {
    * Holds the ports that this node has bound. They are closed before all other components, so that
    * no request reaches a closed component.
    */
-  private final ReverseOrderResourceCloser ports = new ReverseOrderResourceCloser();
+  private final Closer ports = new Closer();
 
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
   private volatile KraftClusterIdentity identity;
   private @Nullable ZooKeeperServer server;
   private @Nullable QuorumDescriber describer;

@@ -7,16 +7,16 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.zk.membership.MisparsedZkChrootDetector;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
-import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kraft.MetadataQuorum;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.startup.ServerConfig;
-import io.castellan.server.storage.BundledNativeLibraryLoader;
+import io.castellan.server.storage.NativeLibraries;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
@@ -108,9 +108,9 @@ public final class BrokerService implements Service {
 
   private static void loadLibrary(Compression codec) {
     if (codec == Compression.SNAPPY) {
-      BundledNativeLibraryLoader.requireSnappy();
+      NativeLibraries.requireSnappy();
     } else {
-      BundledNativeLibraryLoader.requireZstd();
+      NativeLibraries.requireZstd();
     }
   }
 

@@ -5,7 +5,7 @@ import io.castellan.server.config.ZkThreadCounts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.ZooKeeperServer;
 import java.net.InetSocketAddress;
@@ -24,7 +24,7 @@ public final class ZooKeeperService implements Service {
 
   private final ZooCfg config;
   private final BiConsumer<Lane, Throwable> onLaneFailure;
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
   private volatile @Nullable ZooKeeperServer server;
 
   public ZooKeeperService(ZooCfg config, BiConsumer<Lane, Throwable> onLaneFailure) {

@@ -14,12 +14,12 @@ import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftMetaProperties;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.security.runtime.ListenerAuthCheck;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZkSaslAuthenticator;
-import io.castellan.server.zk.pipeline.QuorumChannelSecurityInitializer;
+import io.castellan.server.zk.pipeline.QuorumSecurityInitializer;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -100,7 +100,7 @@ final class ConfigChecker {
       }
       ZooQuorumSasl sasl = config.auth().betweenServers();
       if (sasl != null) {
-        QuorumChannelSecurityInitializer.check(sasl, config.ensemble().membership());
+        QuorumSecurityInitializer.check(sasl, config.ensemble().membership());
       }
     }
   }
@@ -122,11 +122,11 @@ final class ConfigChecker {
       throw new ConfigException(unusable.get(0));
     }
     warnings.addAll(unusable);
-    var unused = BrokerPrometheusAddressParser.parse(System::getProperty);
+    var unused = PrometheusAddress.parse(System::getProperty);
     if (config.zooKeeper().tls() != null) {
       TlsContext.open(config.zooKeeper().tls());
     }
-    KafkaRequestResourceLimits.get();
+    KafkaResourceLimits.get();
     try {
       checkListeners(config.settings(), config.listeners(), true);
     } catch (ConfigException e) {

@@ -9,7 +9,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -57,7 +57,7 @@ public record ServerConfig(
       return withoutKafka.withWarnings(warnings);
     }
     // Reject an invalid metrics address now, before ZooKeeper starts and writes its files.
-    var unused = BrokerPrometheusAddressParser.parse(systemProperties::get);
+    var unused = PrometheusAddress.parse(systemProperties::get);
     ServerConfig config =
         ServerPropertiesParser.load(
             brokerFile,

@@ -98,12 +98,10 @@ enum BenchmarkPhase {
       Selection.ONLY_BY_NAME),
   /** Measures 1,000 and 10,000 connections. */
   SCALE_CONNECTIONS(
-      run -> ScaleBenchmark.measure(run, new ConnectionScaleScenario()),
-      Selection.ONLY_BY_NAME),
+      run -> ScaleBenchmark.measure(run, new ConnectionScaleScenario()), Selection.ONLY_BY_NAME),
   /** Measures 1,000 and 10,000 groups. */
   SCALE_GROUPS(
-      run -> ScaleBenchmark.measure(run, new GroupScaleScenario()),
-      Selection.ONLY_BY_NAME),
+      run -> ScaleBenchmark.measure(run, new GroupScaleScenario()), Selection.ONLY_BY_NAME),
   /** Measures 1,000,000 and 10,000,000 znodes. */
   SCALE_ZNODES(
       run -> ScaleBenchmark.measure(run, new ZnodeScaleScenario(run.loadGenerator())),
@@ -143,8 +141,7 @@ enum BenchmarkPhase {
 
     static final Runner COORDINATORS =
         run -> {
-          try (CoordinatorBenchmark coordinators =
-              new CoordinatorBenchmark(run.loadGenerator())) {
+          try (CoordinatorBenchmark coordinators = new CoordinatorBenchmark(run.loadGenerator())) {
             coordinators.run(run.options().phases(), run::add);
           }
         };

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +24,7 @@ class BrokerMetricsTest {
   @Test
   void exportsClientTopicAndControllerMetrics() throws Exception {
     int port = FreePorts.free();
-    System.setProperty(BrokerPrometheusAddressParser.PORT_PROPERTY, String.valueOf(port));
+    System.setProperty(PrometheusAddress.PORT_PROPERTY, String.valueOf(port));
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         KafkaProducer<byte[], byte[]> producer =
             new KafkaProducer<>(
@@ -69,7 +69,7 @@ class BrokerMetricsTest {
           text);
       assertTrue(text.contains("requests_total{request=\"Produce\",version="), text);
     } finally {
-      System.clearProperty(BrokerPrometheusAddressParser.PORT_PROPERTY);
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
     }
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +25,7 @@ class ClientTelemetryExportTest {
   @Test
   void exportsMetricsPushedBySubscribedClient(@TempDir Path dir) throws Exception {
     int port = FreePorts.free();
-    System.setProperty(BrokerPrometheusAddressParser.PORT_PROPERTY, String.valueOf(port));
+    System.setProperty(PrometheusAddress.PORT_PROPERTY, String.valueOf(port));
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       Map<String, Object> settings = Map.of("bootstrap.servers", broker.bootstrap());
       subscribe(settings);
@@ -41,7 +41,7 @@ class ClientTelemetryExportTest {
         assertTrue(scrape.contains("client_instance_id=\""), scrape);
       }
     } finally {
-      System.clearProperty(BrokerPrometheusAddressParser.PORT_PROPERTY);
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
     }
   }
 

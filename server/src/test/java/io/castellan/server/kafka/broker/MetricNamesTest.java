@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import java.io.IOException;
@@ -44,13 +44,13 @@ class MetricNamesTest {
 
   @BeforeAll
   void startCluster(@TempDir Path dir) throws Exception {
-    System.setProperty(BrokerPrometheusAddressParser.PORT_PROPERTY, "0");
-    System.setProperty(BrokerPrometheusAddressParser.HOST_PROPERTY, "127.0.0.1");
+    System.setProperty(PrometheusAddress.PORT_PROPERTY, "0");
+    System.setProperty(PrometheusAddress.HOST_PROPERTY, "127.0.0.1");
     try {
       cluster = new SingleBrokerTestCluster(dir);
     } finally {
-      System.clearProperty(BrokerPrometheusAddressParser.PORT_PROPERTY);
-      System.clearProperty(BrokerPrometheusAddressParser.HOST_PROPERTY);
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
+      System.clearProperty(PrometheusAddress.HOST_PROPERTY);
     }
     workload = new MetricsTestWorkload(cluster.bootstrap());
   }

@@ -4,7 +4,7 @@ import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricType;
 import io.castellan.server.metrics.MetricsSnapshot;
-import io.castellan.server.metrics.prometheus.PrometheusMetricNameMapper;
+import io.castellan.server.metrics.prometheus.PrometheusNames;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.LinkedHashSet;
@@ -56,7 +56,7 @@ final class MetricsDocumentationGenerator {
 
   private static String row(MetricsSnapshot.Family family) {
     MetricDescriptor descriptor = family.descriptor();
-    String prometheus = PrometheusMetricNameMapper.of(descriptor, family.type());
+    String prometheus = PrometheusNames.of(descriptor, family.type());
     Set<String> labels = new LinkedHashSet<>();
     family.samples().forEach(sample -> sample.labels().forEach((name, value) -> labels.add(name)));
     return "| %s | %s | %s | %s | %s |\n"

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
@@ -34,7 +34,7 @@ class ShareGroupLagTest {
   @Test
   void lagToolAndPrometheusReportShareGroupLag(@TempDir Path dir) throws Exception {
     int metricsPort = FreePorts.free();
-    System.setProperty(BrokerPrometheusAddressParser.PORT_PROPERTY, String.valueOf(metricsPort));
+    System.setProperty(PrometheusAddress.PORT_PROPERTY, String.valueOf(metricsPort));
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir, BROKER_CONFIG)) {
       Properties settings = new Properties();
       settings.put("bootstrap.servers", broker.bootstrap());
@@ -64,7 +64,7 @@ class ShareGroupLagTest {
           "kafka_consumergroup_lag{consumergroup=\"sharing\",topic=\"t\",partition=\"0\",}";
       assertTrue(metrics.contains(line + " 5.0"), metrics);
     } finally {
-      System.clearProperty(BrokerPrometheusAddressParser.PORT_PROPERTY);
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
     }
   }
 

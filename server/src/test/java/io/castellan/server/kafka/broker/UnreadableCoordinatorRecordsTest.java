@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -38,7 +38,7 @@ class UnreadableCoordinatorRecordsTest {
   @Test
   void skipsUnreadableRecordsAndLoadsTheRest() throws Exception {
     int port = FreePorts.free();
-    System.setProperty(BrokerPrometheusAddressParser.PORT_PROPERTY, String.valueOf(port));
+    System.setProperty(PrometheusAddress.PORT_PROPERTY, String.valueOf(port));
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir)) {
       try (Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()))) {
         admin.createTopics(List.of(new NewTopic("t", 1, (short) 1))).all().get();
@@ -68,7 +68,7 @@ class UnreadableCoordinatorRecordsTest {
         text = PrometheusScraper.scrape(port);
       }
     } finally {
-      System.clearProperty(BrokerPrometheusAddressParser.PORT_PROPERTY);
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
     }
   }
 

@@ -125,7 +125,7 @@ public record BrokerConfig(
    * Returns the cluster id from meta.properties in the log directories, or null if they are new.
    */
   public @Nullable String storedClusterId() {
-    return ApacheCompatibleValueFallback.readMetaProperty(logs.dirs(), "cluster.id");
+    return ApacheValueFallback.readMetaProperty(logs.dirs(), "cluster.id");
   }
 
   /**

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The file is parsed twice. {@link LenientPropertiesParser} gives the values that the operator
  * intended, for example without trailing comments. A strict parser gives the literal values, which
- * Apache Kafka and Apache ZooKeeper would use. {@link ApacheCompatibleValueFallback} keeps a
- * literal value if existing data depends on it.
+ * Apache Kafka and Apache ZooKeeper would use. {@link ApacheValueFallback} keeps a literal value if
+ * existing data depends on it.
  */
 final class ConfigFile {
   private static final int MAX_HINTS = 3;
@@ -40,7 +40,7 @@ final class ConfigFile {
   private final List<String> otherWarnings = new ArrayList<>();
   private boolean usesLiteralValue;
 
-  private ConfigFile(Path path, Function<String, ConfigValueNormalizationRules> syntaxOfKey) {
+  private ConfigFile(Path path, Function<String, ValueCleanupRules> syntaxOfKey) {
     this.path = path;
     this.text = ConfigFileCharsetDecoder.read(path);
     try {
@@ -61,8 +61,7 @@ final class ConfigFile {
     for (Entry entry : byKey.values()) {
       if (entry.syntax().isPath()) {
         checkPath(entry);
-      } else if (entry.syntax() == ConfigValueNormalizationRules.FREE_TEXT
-          && entry.value().contains(" # ")) {
+      } else if (entry.syntax() == ValueCleanupRules.FREE_TEXT && entry.value().contains(" # ")) {
         warn(
             entry.key(),
             "is free text, so \" # \" and what follows are part of the value. If that is a comment,"
@@ -77,7 +76,7 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofZooKeeper(Path file) {
-    return new ConfigFile(file, ConfigValueNormalizationRules::ofZooKeeper);
+    return new ConfigFile(file, ValueCleanupRules::ofZooKeeper);
   }
 
   /**
@@ -86,7 +85,7 @@ final class ConfigFile {
    * @throws ConfigException naming the file
    */
   static ConfigFile ofKafka(Path file) {
-    return new ConfigFile(file, ConfigValueNormalizationRules::ofKafka);
+    return new ConfigFile(file, ValueCleanupRules::ofKafka);
   }
 
   /** Returns the effective values by key. For a duplicate key, the last value wins. */
@@ -214,7 +213,7 @@ final class ConfigFile {
     List<@Nullable String> lines = new ArrayList<>();
     text.lines().forEach(line -> lines.add(line.text()));
     for (Entry entry : entries) {
-      if (entry.syntax() == ConfigValueNormalizationRules.SECRET
+      if (entry.syntax() == ValueCleanupRules.SECRET
           && Patterns.SECRET.matcher(entry.key()).find()) {
         for (int line = entry.line(); line <= entry.lastLine(); line++) {
           lines.set(line - 1, line == entry.line() ? entry.key() + "=[hidden]" : null);
@@ -238,7 +237,7 @@ final class ConfigFile {
   private void checkPath(Entry entry) {
     String key = entry.key();
     String literalValue = literal.get(key);
-    if (ApacheCompatibleValueFallback.isDataDirectory(key) || exists(entry.value())) {
+    if (ApacheValueFallback.isDataDirectory(key) || exists(entry.value())) {
       return;
     }
     String ambiguity = ambiguity(key);

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  *
  * <p>The parser also accepts the shell keyword {@code export} before a key, no-break spaces, and
  * full-width Unicode separators. A value may have quotes and a trailing comment if the {@link
- * ConfigValueNormalizationRules} of its key allow that.
+ * ValueCleanupRules} of its key allow that.
  */
 final class LenientPropertiesParser {
   private static final String EXPORT = "export";
@@ -38,7 +38,7 @@ final class LenientPropertiesParser {
   record Entry(
       String key,
       String value,
-      ConfigValueNormalizationRules syntax,
+      ValueCleanupRules syntax,
       int line,
       int lastLine,
       String escaped,
@@ -92,7 +92,7 @@ final class LenientPropertiesParser {
    * @throws ConfigException naming the line of a malformed Unicode escape
    */
   static List<Entry> parse(
-      ConfigFileCharsetDecoder file, Function<String, ConfigValueNormalizationRules> syntaxOfKey) {
+      ConfigFileCharsetDecoder file, Function<String, ValueCleanupRules> syntaxOfKey) {
     List<Entry> entries = new ArrayList<>();
     List<Line> lines = file.lines();
     int next = 0;
@@ -130,7 +130,7 @@ final class LenientPropertiesParser {
     return c != '#' && c != '!' && !(c == '\\' && at + 1 == line.length());
   }
 
-  private Entry entry(Function<String, ConfigValueNormalizationRules> syntaxOfKey) {
+  private Entry entry(Function<String, ValueCleanupRules> syntaxOfKey) {
     skipBlanks();
     skipExport();
     int keyStart = position;
@@ -138,9 +138,9 @@ final class LenientPropertiesParser {
       position++;
     }
     String key = unescape(text.substring(keyStart, position), "a key");
-    ConfigValueNormalizationRules keySyntax = syntaxOfKey.apply(key);
+    ValueCleanupRules keySyntax = syntaxOfKey.apply(key);
     skipSeparator(keySyntax);
-    ConfigValueNormalizationRules syntax = keySyntax.of(text.substring(position));
+    ValueCleanupRules syntax = keySyntax.of(text.substring(position));
     String escaped = syntax.isVerbatim() ? asApacheReads(text.substring(position)) : value(syntax);
     int lastLine = firstLine + (syntax.isVerbatim() ? lineEnds.size() : linesUpTo(position));
     return new Entry(
@@ -163,7 +163,7 @@ final class LenientPropertiesParser {
     return (isBlank(c) || isSeparator(c)) && !isEscaped(text, at);
   }
 
-  private void skipSeparator(ConfigValueNormalizationRules syntax) {
+  private void skipSeparator(ValueCleanupRules syntax) {
     int keyEnd = position;
     int separator = skipBlanks(text, position);
     if (separator < text.length() && isSeparator(text.charAt(separator))) {
@@ -183,8 +183,8 @@ final class LenientPropertiesParser {
   }
 
   /** Reads a value up to the end of the text or a comment, and leaves {@link #position} there. */
-  private String value(ConfigValueNormalizationRules syntax) {
-    boolean list = syntax != ConfigValueNormalizationRules.PATH;
+  private String value(ValueCleanupRules syntax) {
+    boolean list = syntax != ValueCleanupRules.PATH;
     StringBuilder value = new StringBuilder();
     boolean elementStart = true;
     while (position < text.length() && !startsComment(position, syntax)) {
@@ -205,7 +205,7 @@ final class LenientPropertiesParser {
       extensions.add("comment after the value");
     }
     trimEnd(value, position < text.length());
-    if (syntax == ConfigValueNormalizationRules.PRINCIPALS) {
+    if (syntax == ValueCleanupRules.PRINCIPALS) {
       normalizePrincipals(value);
     }
     if (syntax.isName()) {
@@ -218,7 +218,7 @@ final class LenientPropertiesParser {
     return result;
   }
 
-  private boolean startsComment(int at, ConfigValueNormalizationRules syntax) {
+  private boolean startsComment(int at, ValueCleanupRules syntax) {
     if (toHalfWidth(text.charAt(at)) != '#' || at == 0 || !isBlank(text.charAt(at - 1))) {
       return false;
     }
@@ -265,8 +265,8 @@ final class LenientPropertiesParser {
    * Replaces full-width punctuation and no-break spaces with their ASCII equivalents. In a list of
    * paths, only the characters between the paths are replaced.
    */
-  private String normalized(StringBuilder value, ConfigValueNormalizationRules syntax) {
-    boolean plain = syntax == ConfigValueNormalizationRules.PLAIN;
+  private String normalized(StringBuilder value, ValueCleanupRules syntax) {
+    boolean plain = syntax == ValueCleanupRules.PLAIN;
     int at = 0;
     while (at < value.length()) {
       char c = value.charAt(at);

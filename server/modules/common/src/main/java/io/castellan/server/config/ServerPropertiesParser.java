@@ -37,13 +37,12 @@ public final class ServerPropertiesParser {
       source.override(key, override.substring(equals + 1));
     }
     try {
-      ApacheCompatibleValueFallback.resolveBroker(source);
+      ApacheValueFallback.resolveBroker(source);
       SampleDataPaths.resolve(source, file, "log.dirs", "log.dir", "metadata.log.dir");
       return parser.apply(
           ofResolved(
               ConfigProviderResolver.resolve(source.values(), System.getenv()),
-              source.diagnostics(
-                  BrokerConfig.PRODUCT, ApacheCompatibleValueFallback.literalChroot(source))));
+              source.diagnostics(BrokerConfig.PRODUCT, ApacheValueFallback.literalChroot(source))));
     } catch (ConfigException e) {
       throw source.failure(String.valueOf(e.getMessage()), KeyReport::suggestion);
     } catch (InvalidPathException e) {

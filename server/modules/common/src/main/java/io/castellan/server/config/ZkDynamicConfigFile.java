@@ -123,7 +123,7 @@ public final class ZkDynamicConfigFile {
     List<ConfigFileCharsetDecoder.Line> kept = new ArrayList<>();
     int next = 0;
     for (LenientPropertiesParser.Entry entry :
-        LenientPropertiesParser.parse(text, ConfigValueNormalizationRules::ofZooKeeper)) {
+        LenientPropertiesParser.parse(text, ValueCleanupRules::ofZooKeeper)) {
       String key = entry.key();
       boolean isClientPortKey = key.equals("clientPort") || key.equals("clientPortAddress");
       if (isReplacedByDynamicFile(key) || (portInLine && isClientPortKey)) {

@@ -51,7 +51,7 @@ public record ZooCfg(
   public static ZooCfg load(Path file, Map<String, String> systemProperties) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
-      ApacheCompatibleValueFallback.resolveZooKeeper(source);
+      ApacheValueFallback.resolveZooKeeper(source);
       SampleDataPaths.resolve(source, file, "dataDir", "dataLogDir");
       ZkDynamicConfigFile.Contents dynamicConfig = ZkDynamicConfigFile.load(file, source);
       ConfigFileDiagnostics diagnostics = source.diagnostics(PRODUCT, null);

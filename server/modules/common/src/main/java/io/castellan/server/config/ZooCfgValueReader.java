@@ -18,7 +18,7 @@ public final class ZooCfgValueReader {
   public static String read(Path file, String key) {
     ConfigFile source = ConfigFile.ofZooKeeper(file);
     try {
-      ApacheCompatibleValueFallback.resolveZooKeeper(source);
+      ApacheValueFallback.resolveZooKeeper(source);
       SampleDataPaths.resolve(source, file, "dataDir", "dataLogDir");
     } catch (ConfigException e) {
       throw new ConfigException(file + ": " + e.getMessage());

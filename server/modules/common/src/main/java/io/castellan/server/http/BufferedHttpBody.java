@@ -20,7 +20,7 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
    */
   static final int UNBUDGETED_BYTES = 16 * 1024;
 
-  private final HttpRequestAndResponder request;
+  private final HttpCall request;
   private final int maxBytes;
   private final Semaphore budget;
   private final Consumer<BufferedHttpBody> onComplete;
@@ -29,10 +29,7 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
   private @Nullable ByteArrayOutputStream bytes = new ByteArrayOutputStream();
 
   private BufferedHttpBody(
-      HttpRequestAndResponder request,
-      int maxBytes,
-      Semaphore budget,
-      Consumer<BufferedHttpBody> onComplete) {
+      HttpCall request, int maxBytes, Semaphore budget, Consumer<BufferedHttpBody> onComplete) {
     this.request = request;
     this.maxBytes = maxBytes;
     this.budget = budget;
@@ -47,10 +44,7 @@ public final class BufferedHttpBody implements HttpBodyConsumer {
    * @param onComplete receives the body, on the event loop
    */
   public static void receive(
-      HttpRequestAndResponder request,
-      int maxBytes,
-      Semaphore budget,
-      Consumer<BufferedHttpBody> onComplete) {
+      HttpCall request, int maxBytes, Semaphore budget, Consumer<BufferedHttpBody> onComplete) {
     BufferedHttpBody body = new BufferedHttpBody(request, maxBytes, budget, onComplete);
     request.onEnd(body::discard);
     request.receive(body);

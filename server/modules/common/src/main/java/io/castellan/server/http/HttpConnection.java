@@ -64,7 +64,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final Channel channel;
   private final InboundBackpressureHandler backpressure;
   private final HttpRequestHandler requestHandler;
-  private @Nullable HttpRequestAndResponder current;
+  private @Nullable HttpCall current;
   private @Nullable HttpBodyConsumer body;
   private boolean bodyEnded;
   private boolean storing;
@@ -156,9 +156,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       reject(HttpResponseStatus.BAD_REQUEST);
       return;
     }
-    HttpRequestAndResponder requestContext;
+    HttpCall requestContext;
     try {
-      requestContext = new HttpRequestAndResponder(this, request);
+      requestContext = new HttpCall(this, request);
     } catch (IllegalArgumentException malformedUri) {
       reject(HttpResponseStatus.BAD_REQUEST);
       return;
@@ -212,7 +212,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     processPending();
   }
 
-  void receive(HttpRequestAndResponder requestContext, HttpBodyConsumer consumer) {
+  void receive(HttpCall requestContext, HttpBodyConsumer consumer) {
     runOnEventLoop(
         requestContext,
         () -> {
@@ -231,7 +231,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   void respond(
-      HttpRequestAndResponder requestContext,
+      HttpCall requestContext,
       int status,
       @Nullable String contentType,
       Map<String, ?> headers,
@@ -249,8 +249,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         content::release);
   }
 
-  void respondInChunks(
-      HttpRequestAndResponder requestContext, String contentType, Iterator<byte[]> chunks) {
+  void respondInChunks(HttpCall requestContext, String contentType, Iterator<byte[]> chunks) {
     runOnEventLoop(
         requestContext,
         () -> {
@@ -268,10 +267,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   void respondWithFile(
-      HttpRequestAndResponder requestContext,
-      String contentType,
-      Map<String, String> headers,
-      Path file) {
+      HttpCall requestContext, String contentType, Map<String, String> headers, Path file) {
     runOnEventLoop(
         requestContext,
         () -> {
@@ -307,7 +303,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   /** Sets the response headers and returns whether the connection stays open. */
   private boolean setHeaders(
-      HttpRequestAndResponder requestContext,
+      HttpCall requestContext,
       HttpResponse response,
       @Nullable String contentType,
       Map<String, ?> headers) {
@@ -330,8 +326,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     return keepAlive;
   }
 
-  private void afterWrite(
-      HttpRequestAndResponder requestContext, ChannelFuture written, boolean keepAlive) {
+  private void afterWrite(HttpCall requestContext, ChannelFuture written, boolean keepAlive) {
     writingResponse = true;
     written.addListener(
         done -> {
@@ -352,8 +347,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    * Runs {@code action} on the event loop if the given HTTP request is still in progress. Otherwise
    * runs {@code ifRequestEnded}.
    */
-  private void runOnEventLoop(
-      HttpRequestAndResponder requestContext, Runnable action, Runnable ifRequestEnded) {
+  private void runOnEventLoop(HttpCall requestContext, Runnable action, Runnable ifRequestEnded) {
     Runnable checked =
         () -> {
           if (current == requestContext && channel.isActive()) {
@@ -384,7 +378,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void channelInactive(ChannelHandlerContext context) {
-    HttpRequestAndResponder abandoned = current;
+    HttpCall abandoned = current;
     current = null;
     if (abandoned != null) {
       abandoned.end();

@@ -7,5 +7,5 @@ public interface HttpRequestHandler {
    * Handles a request on the connection's event loop, which must not be blocked. Every request must
    * get exactly one response, now or later.
    */
-  void handle(HttpRequestAndResponder requestContext);
+  void handle(HttpCall requestContext);
 }

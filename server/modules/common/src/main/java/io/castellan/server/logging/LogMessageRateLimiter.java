@@ -48,8 +48,7 @@ final class LogMessageRateLimiter {
     Bucket bucket = buckets.get(logger.getName() + ' ' + format);
     if (bucket == null) {
       boolean shared =
-          buckets.size() >= MAX_BUCKETS
-              || format.length() > LogMessageSanitizingFilter.MAX_CLIENT_CHARS;
+          buckets.size() >= MAX_BUCKETS || format.length() > LogSanitizer.MAX_CLIENT_CHARS;
       String bucketFormat = shared ? ANY_FORMAT : format;
       Bucket created = new Bucket(logger, level, bucketFormat);
       Bucket existing = buckets.putIfAbsent(logger.getName() + ' ' + bucketFormat, created);

@@ -41,7 +41,7 @@ public final class Logging extends ContextAwareBase implements Configurator {
 
   @Override
   public ExecutionStatus configure(LoggerContext context) {
-    LogMessageSanitizingFilter.install(context, rateLimiter(context));
+    LogSanitizer.install(context, rateLimiter(context));
     if (System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }

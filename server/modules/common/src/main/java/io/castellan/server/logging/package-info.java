@@ -3,7 +3,7 @@
  *
  * <p>Logback is configured in code, because parsing its XML slows every startup. An operator can
  * replace this configuration with {@code -Dlogback.configurationFile}. The escaping and rate
- * limiting of {@code LogMessageSanitizingFilter} still apply.
+ * limiting of {@code LogSanitizer} still apply.
  */
 @NullMarked
 package io.castellan.server.logging;

@@ -164,7 +164,8 @@ public final class MetricRegistry {
    * namespace. Only one thread may update it.
    */
   public KeyedMetrics<SingleWriterCounter> counterSet(String name, int maxKeys) {
-    KeyedMetrics<SingleWriterCounter> counters = new KeyedMetrics<>(maxKeys, SingleWriterCounter::new);
+    KeyedMetrics<SingleWriterCounter> counters =
+        new KeyedMetrics<>(maxKeys, SingleWriterCounter::new);
     onReset(() -> counters.byKey().values().forEach(SingleWriterCounter::reset));
     forEachKey(counters::byKey).counter(describe(name), "", entry -> entry.getValue().value());
     return counters;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the responses of one connection in request order. Owned by the connection's event loop;
- * {@link SingleUseRequestResponder} and {@link #push} may be used from any thread.
+ * {@link ResponseSlot} and {@link #push} may be used from any thread.
  *
  * <p>A completed response waits for the earlier ones. Unless it completes while the event loop is
  * reading from this connection, it is queued. One event loop task then writes all queued responses
@@ -116,7 +116,7 @@ public final class ResponseQueue {
    * Reserves a place in the response order for a request that was just read and whose memory use is
    * negligible. Call on the event loop.
    */
-  public SingleUseRequestResponder next() {
+  public ResponseSlot next() {
     return next(0, 1);
   }
 
@@ -127,7 +127,7 @@ public final class ResponseQueue {
    * @param requestBytes the memory that the request holds until its response is sent
    * @param weight how much the request counts towards {@code maxOutstanding}
    */
-  public SingleUseRequestResponder next(int requestBytes, int weight) {
+  public ResponseSlot next(int requestBytes, int weight) {
     Slot slot = new Slot(this, requestBytes, weight);
     slots.addLast(slot);
     outstandingBytes += requestBytes;
@@ -392,7 +392,7 @@ public final class ResponseQueue {
    * A placeholder in the queue for the response to one request. It ensures that responses are sent
    * in request order.
    */
-  private static final class Slot implements SingleUseRequestResponder {
+  private static final class Slot implements ResponseSlot {
     private static final AtomicIntegerFieldUpdater<Slot> STATE =
         AtomicIntegerFieldUpdater.newUpdater(Slot.class, "state");
     private static final int OPEN = 0;

@@ -4,7 +4,7 @@
  *
  * <p>Both protocols send responses in request order, although requests may complete in any order
  * and on any lane. {@link io.castellan.server.net.ResponseQueue} reserves a slot for each request,
- * and the handler gets a one-shot {@link io.castellan.server.net.SingleUseRequestResponder}.
+ * and the handler gets a one-shot {@link io.castellan.server.net.ResponseSlot}.
  *
  * <p>{@link io.castellan.server.net.InboundBackpressureHandler} gives every client listener
  * backpressure, fairness between connections and half-close support. {@code ConnectionBufferBudget}

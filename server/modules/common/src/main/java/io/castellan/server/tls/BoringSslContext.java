@@ -49,7 +49,10 @@ final class BoringSslContext implements AutoCloseable {
   private boolean closed;
 
   private BoringSslContext(
-      JdkTlsContext jdk, BoringSslKeyType keyType, BoringSslParameters parameters, SslContext server) {
+      JdkTlsContext jdk,
+      BoringSslKeyType keyType,
+      BoringSslParameters parameters,
+      SslContext server) {
     this.jdk = jdk;
     this.keyType = keyType;
     this.parameters = parameters;
@@ -145,7 +148,9 @@ final class BoringSslContext implements AutoCloseable {
   SslHandler newServerHandler(
       ByteBufAllocator allocator, String host, @Nullable ClientHello hello) {
     SSLEngine engine =
-        hello != null && parameters.canNegotiate(hello, keyType) ? newEngine(allocator, host) : null;
+        hello != null && parameters.canNegotiate(hello, keyType)
+            ? newEngine(allocator, host)
+            : null;
     return engine == null ? jdk.newServerHandler(host, hello) : new BoringSslServerHandler(engine);
   }
 

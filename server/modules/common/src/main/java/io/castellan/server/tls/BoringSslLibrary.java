@@ -1,6 +1,6 @@
 package io.castellan.server.tls;
 
-import io.castellan.server.storage.BundledNativeLibraryLoader;
+import io.castellan.server.storage.NativeLibraries;
 import io.netty.handler.ssl.OpenSsl;
 import java.util.List;
 import org.slf4j.Logger;
@@ -20,7 +20,7 @@ final class BoringSslLibrary {
   }
 
   private static boolean load() {
-    List<String> problems = BundledNativeLibraryLoader.loadNetty("BoringSSL", OpenSsl::isAvailable);
+    List<String> problems = NativeLibraries.loadNetty("BoringSSL", OpenSsl::isAvailable);
     if (OpenSsl.isAvailable()) {
       return true;
     }

@@ -311,19 +311,19 @@ public final class ZkClient implements AutoCloseable {
         });
   }
 
-  private static PendingZkClientRequest.@Nullable Watch watch(
+  private static PendingZkRequest.@Nullable Watch watch(
       boolean watch, ZkClientWatchRegistry.Kind kind, String absolutePath) {
-    return watch ? new PendingZkClientRequest.Watch(kind, absolutePath) : null;
+    return watch ? new PendingZkRequest.Watch(kind, absolutePath) : null;
   }
 
   private <T> void submit(
       OpCode type,
       Consumer<JuteWriter> body,
       Function<JuteReader, T> reader,
-      PendingZkClientRequest.@Nullable Watch watch,
+      PendingZkRequest.@Nullable Watch watch,
       Consumer<ZkOperationResult<T>> callback) {
     session.submit(
-        new PendingZkClientRequest<>(
+        new PendingZkRequest<>(
             type, session.knownGeneration(), body, reader, watch, executor, callback));
   }
 }

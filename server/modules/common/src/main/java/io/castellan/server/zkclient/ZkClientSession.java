@@ -51,7 +51,7 @@ final class ZkClientSession {
   private final Chroot chroot;
   private final EventLoop loop;
   private final ZkConnector connector;
-  private final MpscUnboundedArrayQueue<PendingZkClientRequest<?>> submissions =
+  private final MpscUnboundedArrayQueue<PendingZkRequest<?>> submissions =
       new MpscUnboundedArrayQueue<>(CHUNK);
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private final CountDownLatch closedLatch = new CountDownLatch(1);
@@ -59,8 +59,8 @@ final class ZkClientSession {
   private volatile int knownGeneration;
   private volatile long sessionId;
 
-  private final ArrayDeque<PendingZkClientRequest<?>> unsent = new ArrayDeque<>();
-  private final ArrayDeque<PendingZkClientRequest<?>> sent = new ArrayDeque<>();
+  private final ArrayDeque<PendingZkRequest<?>> unsent = new ArrayDeque<>();
+  private final ArrayDeque<PendingZkRequest<?>> sent = new ArrayDeque<>();
   private final ZkClientWatchRegistry watches = new ZkClientWatchRegistry();
   private @Nullable ZkClientConnection connection;
   private @Nullable KeeperError finalError;
@@ -102,13 +102,13 @@ final class ZkClientSession {
   }
 
   /** Submits an operation. May be called on any thread. */
-  void submit(PendingZkClientRequest<?> op) {
+  void submit(PendingZkRequest<?> op) {
     submissions.offer(op);
     if (drainScheduled.compareAndSet(false, true)) {
       try {
         loop.execute(this::takeSubmissions);
       } catch (RejectedExecutionException loopEnded) {
-        PendingZkClientRequest<?> rejected;
+        PendingZkRequest<?> rejected;
         while ((rejected = submissions.poll()) != null) {
           rejected.fail(KeeperError.SESSION_EXPIRED);
         }
@@ -180,7 +180,7 @@ final class ZkClientSession {
 
   private void takeSubmissions() {
     drainScheduled.set(false);
-    PendingZkClientRequest<?> op;
+    PendingZkRequest<?> op;
     while ((op = submissions.poll()) != null) {
       KeeperError rejection = rejectionError(op);
       if (rejection == null) {
@@ -192,7 +192,7 @@ final class ZkClientSession {
     sendPending();
   }
 
-  private @Nullable KeeperError rejectionError(PendingZkClientRequest<?> op) {
+  private @Nullable KeeperError rejectionError(PendingZkRequest<?> op) {
     if (finalError != null) {
       return finalError;
     }
@@ -211,7 +211,7 @@ final class ZkClientSession {
     }
     boolean written = false;
     while (sent.size() < settings.maxInFlight() && !unsent.isEmpty()) {
-      PendingZkClientRequest<?> op = unsent.poll();
+      PendingZkRequest<?> op = unsent.poll();
       op.xid = nextXid();
       if (open.write(new RequestHeader(op.xid, op.type.code()), op.body)) {
         sent.add(op);
@@ -336,7 +336,7 @@ final class ZkClientSession {
   }
 
   private void onReply(ReplyHeader header, JuteReader reader) {
-    PendingZkClientRequest<?> op = sent.peek();
+    PendingZkRequest<?> op = sent.peek();
     if (op == null || op.xid != header.xid()) {
       throw new JuteException(
           "Received a response out of order, with xid "
@@ -359,11 +359,11 @@ final class ZkClientSession {
     sendPending();
   }
 
-  private static String headXid(@Nullable PendingZkClientRequest<?> op) {
+  private static String headXid(@Nullable PendingZkRequest<?> op) {
     return op == null ? "none" : Integer.toString(op.xid);
   }
 
-  private <T> void complete(PendingZkClientRequest<T> op, int err, JuteReader reader) {
+  private <T> void complete(PendingZkRequest<T> op, int err, JuteReader reader) {
     ZkOperationResult<T> result;
     if (err == KeeperError.OK.code()) {
       // Decode the response before removing the operation from the queue of sent operations. If
@@ -376,7 +376,7 @@ final class ZkClientSession {
     }
     sent.poll();
     latencyMicros.add(TimeUnit.NANOSECONDS.toMicros(System.nanoTime() - op.submittedNanos));
-    PendingZkClientRequest.Watch watch = op.watch;
+    PendingZkRequest.Watch watch = op.watch;
     if (watch != null) {
       if (result.isOk()) {
         watches.add(watch.kind(), watch.path(), true);
@@ -505,8 +505,8 @@ final class ZkClientSession {
     }
   }
 
-  private static void failAll(ArrayDeque<PendingZkClientRequest<?>> ops, KeeperError error) {
-    PendingZkClientRequest<?> op;
+  private static void failAll(ArrayDeque<PendingZkRequest<?>> ops, KeeperError error) {
+    PendingZkRequest<?> op;
     while ((op = ops.poll()) != null) {
       op.fail(error);
     }

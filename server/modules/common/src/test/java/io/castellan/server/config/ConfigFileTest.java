@@ -184,11 +184,8 @@ class ConfigFileTest {
       byte[] bytes = text.toString().getBytes(UTF_8);
       Map<String, String> expected = StrictPropertiesParser.parseOrEmpty(bytes);
       expected.remove(""); // java.util.Properties turns a lone backslash into an empty key.
-      for (ConfigValueNormalizationRules syntax :
-          List.of(
-              ConfigValueNormalizationRules.PLAIN,
-              ConfigValueNormalizationRules.PATH,
-              ConfigValueNormalizationRules.SECRET)) {
+      for (ValueCleanupRules syntax :
+          List.of(ValueCleanupRules.PLAIN, ValueCleanupRules.PATH, ValueCleanupRules.SECRET)) {
         Map<String, String> actual = new TreeMap<>();
         LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(bytes), key -> syntax)
             .forEach(entry -> actual.put(entry.key(), entry.value()));
@@ -385,7 +382,7 @@ class ConfigFileTest {
 
   private static String value(byte[] line) {
     return LenientPropertiesParser.parse(
-            ConfigFileCharsetDecoder.of(line), ConfigValueNormalizationRules::ofZooKeeper)
+            ConfigFileCharsetDecoder.of(line), ValueCleanupRules::ofZooKeeper)
         .get(0)
         .value();
   }

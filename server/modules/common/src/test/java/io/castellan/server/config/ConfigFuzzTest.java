@@ -88,10 +88,8 @@ class ConfigFuzzTest implements FuzzTarget {
     return (kind + new String(text.getBytes(charset), ISO_8859_1)).getBytes(ISO_8859_1);
   }
 
-  private static Function<String, ConfigValueNormalizationRules> syntax(char kind) {
-    return kind == 'z'
-        ? ConfigValueNormalizationRules::ofZooKeeper
-        : ConfigValueNormalizationRules::ofKafka;
+  private static Function<String, ValueCleanupRules> syntax(char kind) {
+    return kind == 'z' ? ValueCleanupRules::ofZooKeeper : ValueCleanupRules::ofKafka;
   }
 
   @Override

@@ -57,8 +57,8 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
   public boolean fuzz(byte[] input, Path directory) {
     Map<String, String> before;
     try {
-      parse(input, ConfigValueNormalizationRules::ofKafka);
-      before = parse(input, ConfigValueNormalizationRules::ofZooKeeper);
+      parse(input, ValueCleanupRules::ofKafka);
+      before = parse(input, ValueCleanupRules::ofZooKeeper);
     } catch (ConfigException rejected) {
       return false;
     }
@@ -66,13 +66,13 @@ class ConfigSyntaxFuzzTest implements FuzzTarget {
       byte[] rewritten = ZkDynamicConfigFile.pointTo(Path.of("zoo.cfg.dynamic"), input, false);
       before.keySet().removeIf(key -> Membership.isMembershipKey(key) || key.equals("peerType"));
       before.put("dynamicConfigFile", "zoo.cfg.dynamic");
-      assertEquals(before, parse(rewritten, ConfigValueNormalizationRules::ofZooKeeper));
+      assertEquals(before, parse(rewritten, ValueCleanupRules::ofZooKeeper));
     }
     return true;
   }
 
   private static Map<String, String> parse(
-      byte[] file, Function<String, ConfigValueNormalizationRules> syntax) {
+      byte[] file, Function<String, ValueCleanupRules> syntax) {
     List<LenientPropertiesParser.Entry> entries =
         LenientPropertiesParser.parse(ConfigFileCharsetDecoder.of(file), syntax);
     Map<String, String> values = new TreeMap<>();

@@ -49,7 +49,7 @@ class ChunkedHttpResponseTest {
     return HttpListener.bind(transport, address, idleMs, this::handle);
   }
 
-  private void handle(HttpRequestAndResponder request) {
+  private void handle(HttpCall request) {
     request.onEnd(requestEnded::countDown);
     Stream<byte[]> chunks =
         switch (request.path()) {

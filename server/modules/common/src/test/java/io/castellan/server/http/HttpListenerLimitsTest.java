@@ -46,7 +46,7 @@ class HttpListenerLimitsTest {
   }
 
   /** A request for /hold gets no response. */
-  private void handle(HttpRequestAndResponder request) {
+  private void handle(HttpCall request) {
     BufferedHttpBody.receive(
         request,
         LARGE_BODY_BYTES,

@@ -60,7 +60,7 @@ class InboundBackpressureHandlerTest {
   void resumesDispatchWhenHalfOfOutstandingRequestsComplete() {
     TestConnection connection = new TestConnection(8);
     connection.receive(20);
-    connection.requests.subList(0, 3).forEach(SingleUseRequestResponder::skip);
+    connection.requests.subList(0, 3).forEach(ResponseSlot::skip);
     connection.runTasks();
     assertEquals(8, connection.requests.size());
 
@@ -305,11 +305,11 @@ class InboundBackpressureHandlerTest {
     final EmbeddedChannel channel = EmbeddedChannel.builder().ticker(time).build();
     final InboundBackpressureHandler backpressure;
     final ResponseQueue responses;
-    final List<SingleUseRequestResponder> requests = new ArrayList<>();
+    final List<ResponseSlot> requests = new ArrayList<>();
     final List<Integer> ids = new ArrayList<>();
     final List<Integer> turnEnds = new ArrayList<>();
     final List<Object> events = new ArrayList<>();
-    Consumer<SingleUseRequestResponder> onRequest = slot -> {};
+    Consumer<ResponseSlot> onRequest = slot -> {};
 
     TestConnection(int maxOutstanding) {
       backpressure =
@@ -371,7 +371,7 @@ class InboundBackpressureHandlerTest {
       ByteBuf frame = (ByteBuf) message;
       ids.add(frame.skipBytes(Integer.BYTES).readInt());
       frame.release();
-      SingleUseRequestResponder slot = responses.next();
+      ResponseSlot slot = responses.next();
       requests.add(slot);
       onRequest.accept(slot);
     }

@@ -42,8 +42,8 @@ class ResponseQueueTest {
 
   @Test
   void sendsResponsesInRequestOrder() {
-    SingleUseRequestResponder first = responses.next();
-    SingleUseRequestResponder second = responses.next();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
     responses.onReadComplete();
 
     second.send("second");
@@ -72,8 +72,8 @@ class ResponseQueueTest {
 
   @Test
   void requestWithoutResponseDoesNotBlockLaterResponses() {
-    SingleUseRequestResponder silent = responses.next();
-    SingleUseRequestResponder next = responses.next();
+    ResponseSlot silent = responses.next();
+    ResponseSlot next = responses.next();
     responses.onReadComplete();
     next.send("next");
     silent.skip();
@@ -83,8 +83,8 @@ class ResponseQueueTest {
 
   @Test
   void acceptsResponsesFromOtherThreads() throws Exception {
-    SingleUseRequestResponder first = responses.next();
-    SingleUseRequestResponder second = responses.next();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
     responses.onReadComplete();
     Thread lane =
         new Thread(
@@ -120,7 +120,7 @@ class ResponseQueueTest {
               });
       ResponseQueue queue = queue(connection, 3, Long.MAX_VALUE);
       CountDownLatch allDone = new CountDownLatch(1);
-      CompletableFuture<List<SingleUseRequestResponder>> reserved = new CompletableFuture<>();
+      CompletableFuture<List<ResponseSlot>> reserved = new CompletableFuture<>();
       Future<?> loop =
           connection
               .eventLoop()
@@ -130,7 +130,7 @@ class ResponseQueueTest {
                     queue.onReadComplete();
                     return allDone.await(10, TimeUnit.SECONDS);
                   });
-      List<SingleUseRequestResponder> responses = reserved.get(10, TimeUnit.SECONDS);
+      List<ResponseSlot> responses = reserved.get(10, TimeUnit.SECONDS);
       responses.get(0).send("old data");
       queue.push("event");
       responses.get(1).send("new data");
@@ -145,8 +145,8 @@ class ResponseQueueTest {
 
   @Test
   void holdsResponsesInOrderWhileChannelIsUnwritable() {
-    SingleUseRequestResponder first = responses.next();
-    SingleUseRequestResponder second = responses.next();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
     responses.onReadComplete();
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     first.send("first");
@@ -209,7 +209,7 @@ class ResponseQueueTest {
   void releasesQueuedMessageBuffersWhenConnectionCloses() {
     ByteBuf held = Unpooled.buffer(1);
     ByteBuf pushed = Unpooled.buffer(1);
-    SingleUseRequestResponder first = responses.next();
+    ResponseSlot first = responses.next();
     channel.unsafe().outboundBuffer().setUserDefinedWritability(1, false);
     first.send(held);
     responses.push(pushed);
@@ -220,7 +220,7 @@ class ResponseQueueTest {
 
   @Test
   void pausesReadingWhileTooManyRequestsAreOutstanding() {
-    SingleUseRequestResponder first = responses.next();
+    ResponseSlot first = responses.next();
     responses.next();
     assertTrue(channel.config().isAutoRead());
     responses.next();
@@ -233,7 +233,7 @@ class ResponseQueueTest {
   void throttledConnectionIsLimitedToOneOutstandingRequest() {
     responses.setThrottled(true);
     assertTrue(channel.config().isAutoRead());
-    SingleUseRequestResponder only = responses.next();
+    ResponseSlot only = responses.next();
     assertFalse(channel.config().isAutoRead());
     only.send("only");
     assertTrue(channel.config().isAutoRead());
@@ -246,9 +246,9 @@ class ResponseQueueTest {
   @Test
   void pausesReadingWhileOutstandingRequestsAreTooLarge() {
     ResponseQueue bounded = queue(channel, 100, 1000);
-    SingleUseRequestResponder small = bounded.next(400, 1);
+    ResponseSlot small = bounded.next(400, 1);
     assertTrue(channel.config().isAutoRead());
-    SingleUseRequestResponder large = bounded.next(600, 1);
+    ResponseSlot large = bounded.next(600, 1);
     assertFalse(channel.config().isAutoRead());
     large.send("large");
     assertFalse(channel.config().isAutoRead(), "the response waits for the earlier one");
@@ -258,7 +258,7 @@ class ResponseQueueTest {
 
   @Test
   void reportsZeroOutstandingRequestsWhileConnectionIsClosing() {
-    SingleUseRequestResponder last = responses.next();
+    ResponseSlot last = responses.next();
     responses.next();
     last.close();
     assertEquals(
@@ -269,8 +269,8 @@ class ResponseQueueTest {
 
   @Test
   void closesConnectionOnlyAfterEarlierResponsesAreSent() {
-    SingleUseRequestResponder first = responses.next();
-    SingleUseRequestResponder last = responses.next();
+    ResponseSlot first = responses.next();
+    ResponseSlot last = responses.next();
     responses.onReadComplete();
     last.sendAndClose("bye");
     assertTrue(channel.isOpen());
@@ -283,7 +283,7 @@ class ResponseQueueTest {
 
   @Test
   void ignoresAndReleasesSecondResponseToSameRequest() {
-    SingleUseRequestResponder slot = responses.next();
+    ResponseSlot slot = responses.next();
     responses.onReadComplete();
     slot.send("once");
     ByteBuf twice = Unpooled.buffer(1);
@@ -296,8 +296,8 @@ class ResponseQueueTest {
 
   @Test
   void releasesUnsentResponseBuffersWhenConnectionIsClosed() {
-    SingleUseRequestResponder first = responses.next();
-    SingleUseRequestResponder second = responses.next();
+    ResponseSlot first = responses.next();
+    ResponseSlot second = responses.next();
     ByteBuf held = Unpooled.buffer(1);
     second.send(held);
     responses.onInactive();

@@ -138,10 +138,7 @@ class TlsHostnameVerificationTest {
     TlsSettings old = kafka("dns", "ssl.protocol", "TLSv1.2", "ssl.enabled.protocols", "");
     List<String> enabled =
         List.of(
-            TlsContext.open(old)
-                .newClientHandler("localhost", 1)
-                .engine()
-                .getEnabledProtocols());
+            TlsContext.open(old).newClientHandler("localhost", 1).engine().getEnabledProtocols());
     assertEquals(List.of("TLSv1.2"), enabled);
   }
 

@@ -16,7 +16,7 @@ import io.castellan.server.console.web.RequestDispatcher;
 import io.castellan.server.console.web.Router;
 import io.castellan.server.console.zookeeper.ZooKeeperRoutes;
 import io.castellan.server.lane.BoundedWorkerPool;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsoleApplication implements AutoCloseable {
   private final ClusterConnectionConfig cluster;
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
   private final ClusterMetricHistory history;
   private final @Nullable AlertMonitor alerts;
   private @Nullable RequestDispatcher dispatcher;

@@ -6,10 +6,10 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.http.BufferedHttpBody;
+import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
-import io.castellan.server.http.HttpRequestAndResponder;
 import io.castellan.server.lane.BoundedWorkerPool;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.metrics.prometheus.PrometheusScrapeBody;
 import io.castellan.server.net.NettyTransport;
@@ -51,7 +51,7 @@ public final class ConsoleServer implements AutoCloseable {
 
   private final ConsoleConfig config;
   private final LocalServerStatusProvider servers;
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
   private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
   private final NettyTransport transport;
   private final ConsoleApplication application;
@@ -141,7 +141,7 @@ public final class ConsoleServer implements AutoCloseable {
         + "/";
   }
 
-  private void handle(HttpRequestAndResponder request) {
+  private void handle(HttpCall request) {
     boolean isRead = request.method().equals("GET") || request.method().equals("HEAD");
     switch (isRead ? request.path() : "") {
       case "/health/live" -> request.respond(200, TEXT, "live\n");
@@ -178,14 +178,14 @@ public final class ConsoleServer implements AutoCloseable {
   }
 
   /** Skips a request whose client has disconnected while it waited for a worker. */
-  private void dispatch(HttpRequestAndResponder request, BufferedHttpBody body) {
+  private void dispatch(HttpCall request, BufferedHttpBody body) {
     byte[] bytes = body.bytes();
     if (bytes != null) {
       application.dispatcher(address().getPort()).handle(request, bytes);
     }
   }
 
-  private void scrapeIfAllowed(HttpRequestAndResponder request) {
+  private void scrapeIfAllowed(HttpCall request) {
     if (config.hasPublicMetrics()) {
       scrape(request);
     } else {
@@ -193,13 +193,12 @@ public final class ConsoleServer implements AutoCloseable {
     }
   }
 
-  private void scrape(HttpRequestAndResponder request) {
+  private void scrape(HttpCall request) {
     PrometheusScrapeBody body = PrometheusExposition.scrape(servers.metrics());
     request.respondInChunks(PrometheusExposition.CONTENT_TYPE, body.chunks());
   }
 
-  private static void submit(
-      BoundedWorkerPool pool, HttpRequestAndResponder request, Runnable responder) {
+  private static void submit(BoundedWorkerPool pool, HttpCall request, Runnable responder) {
     Runnable guarded =
         () -> {
           try {

@@ -3,15 +3,15 @@ package io.castellan.server.zk;
 import io.castellan.server.net.ConnectionHalfCloseEvent;
 import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.ResponseQueue;
-import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.tls.TlsHandshakeListener;
 import io.castellan.server.zk.request.SaslStepResult;
 import io.castellan.server.zk.request.ZkClientRequest;
 import io.castellan.server.zk.request.ZkOutgoingFrame;
 import io.castellan.server.zk.request.ZkRejectedRequestHandler;
 import io.castellan.server.zk.request.ZkRequestHandler;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.request.ZkServerConnectionHandle;
-import io.castellan.server.zk.request.ZkServerConnectionState;
 import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.jute.JuteException;
@@ -74,7 +74,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   private final String ip;
   private final String remoteAddress;
   private final ResponseQueue replies;
-  private final ZkServerConnectionState client;
+  private final ZkServerCnxn client;
   private final ZkSaslAuthenticator.Exchange sasl;
   private State state = State.NEW;
   private boolean counted;
@@ -107,7 +107,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
             ZkConnection::memoryBytes,
             ReferenceCountUtil::release,
             serverContext.watchEventExecutors(channel.eventLoop()));
-    client = new ZkServerConnectionState(this, remoteAddress, ip, serverContext.clients());
+    client = new ZkServerCnxn(this, remoteAddress, ip, serverContext.clients());
     sasl = serverContext.sasl().begin();
   }
 
@@ -188,13 +188,12 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     if (message instanceof FourLetterWord word) {
-      SingleUseRequestResponder reply = onFourLetterWord(word.word().length());
+      ResponseSlot reply = onFourLetterWord(word.word().length());
       serverContext.fourLetterWords().handle(word, channel, reply);
       return;
     }
     if (message instanceof SetTraceMask traceMaskRequest) {
-      SingleUseRequestResponder reply =
-          onFourLetterWord(FourLetterWord.STMK.word().length() + Long.BYTES);
+      ResponseSlot reply = onFourLetterWord(FourLetterWord.STMK.word().length() + Long.BYTES);
       serverContext.fourLetterWords().setTraceMask(traceMaskRequest.mask(), channel, reply);
       return;
     }
@@ -237,7 +236,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
         Connect.Request.read(new JuteReader(frame, serverContext.maxLengthBytes()));
     state = State.OPEN;
     serverContext.metrics().onReceived(frameBytes + FRAME_LENGTH_BYTES);
-    SingleUseRequestResponder reply = replies.next();
+    ResponseSlot reply = replies.next();
     serverContext.lane().executeInline(() -> client.connect(request, reply));
   }
 
@@ -266,7 +265,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
       return;
     }
     ZkRequestHandler<?> handler = serverContext.requests().find(op);
-    SingleUseRequestResponder reply = replies.next();
+    ResponseSlot reply = replies.next();
     if (batch.isEmpty()) {
       batchStartNanos = serverContext.clock().nanoTime();
     }
@@ -306,11 +305,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   private void reject(
-      int xid,
-      OpCode op,
-      ZkRejectedRequestHandler rejection,
-      SingleUseRequestResponder reply,
-      int bytes) {
+      int xid, OpCode op, ZkRejectedRequestHandler rejection, ResponseSlot reply, int bytes) {
     add(new ZkClientRequest(xid, op, rejection, NoBody.INSTANCE, reply, bytes, batchStartNanos));
   }
 
@@ -320,7 +315,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
    * result.
    */
   private void onSasl(int xid, Sasl.Request request) {
-    SingleUseRequestResponder reply = replies.next();
+    ResponseSlot reply = replies.next();
     SaslStepResult step = sasl.evaluateToken(request.token(), remoteAddress);
     submitBatch();
     if (step.isFailure()) {
@@ -351,7 +346,7 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
   }
 
   /** The requests from one socket read, processed as a single task on the ensemble lane. */
-  private record RequestBatch(ZkServerConnectionState client, List<ZkClientRequest> requests)
+  private record RequestBatch(ZkServerCnxn client, List<ZkClientRequest> requests)
       implements Runnable {
     @Override
     public void run() {
@@ -361,11 +356,11 @@ final class ZkConnection extends ChannelInboundHandlerAdapter
     }
   }
 
-  private SingleUseRequestResponder onFourLetterWord(int bytes) {
+  private ResponseSlot onFourLetterWord(int bytes) {
     countIfPlaintext();
     serverContext.metrics().onReceived(bytes);
     state = State.CLOSED;
-    SingleUseRequestResponder reply = replies.next();
+    ResponseSlot reply = replies.next();
     serverContext.lane().executeInline(() -> client.onFourLetterWord());
     return reply;
   }

@@ -4,7 +4,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.EventLoopTaskBurstThrottle;
 import io.castellan.server.zk.metrics.ZkConnectionMetrics;
-import io.castellan.server.zk.request.ZkServerConnectionRegistry;
+import io.castellan.server.zk.request.ZkConnectionRegistry;
 import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
 import io.netty.channel.EventLoop;
 import java.util.concurrent.ConcurrentMap;
@@ -25,7 +25,7 @@ import java.util.concurrent.ConcurrentMap;
  */
 record ZkConnectionSharedState(
     Lane lane,
-    ZkServerConnectionRegistry clients,
+    ZkConnectionRegistry clients,
     ConcurrentMap<EventLoop, EventLoopTaskBurstThrottle> watchEventExecutors,
     ZkRequestHandlerRegistry requests,
     FourLetterWordHandler fourLetterWords,

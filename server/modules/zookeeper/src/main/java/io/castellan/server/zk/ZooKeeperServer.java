@@ -1,6 +1,5 @@
 package io.castellan.server.zk;
 
-import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.config.LocalSessions;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ZkDynamicConfigFile;
@@ -13,26 +12,27 @@ import io.castellan.server.config.ZooNodeKinds;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.EventLoopTaskBurstThrottle;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
-import io.castellan.server.zk.admin.AdminServerAndMonitoringLauncher;
+import io.castellan.server.zk.admin.AdminContext;
+import io.castellan.server.zk.admin.AdminServices;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
 import io.castellan.server.zk.admin.FourLetterCommands;
 import io.castellan.server.zk.admin.ZkConfigSummary;
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
 import io.castellan.server.zk.audit.ZkAuditLogger;
 import io.castellan.server.zk.auth.ZkAclChecker;
+import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
 import io.castellan.server.zk.heap.StateMeter;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.metrics.jmx.QuorumPeerJmxConfig;
 import io.castellan.server.zk.metrics.jmx.ZkMBeanRegistrar;
 import io.castellan.server.zk.pipeline.ContainerManager;
 import io.castellan.server.zk.pipeline.DefaultLeaderSessionTracker;
-import io.castellan.server.zk.pipeline.QuorumChannelSecurityInitializer;
+import io.castellan.server.zk.pipeline.QuorumSecurityInitializer;
 import io.castellan.server.zk.pipeline.TxnLogAppender;
 import io.castellan.server.zk.pipeline.TxnLogFsyncDelayPolicy;
 import io.castellan.server.zk.pipeline.ZkSnapshotScheduler;
@@ -43,8 +43,8 @@ import io.castellan.server.zk.quorum.QuorumPeerConfig;
 import io.castellan.server.zk.quorum.QuorumPeerRoleFactory;
 import io.castellan.server.zk.quorum.ZabDiskActionExecutor;
 import io.castellan.server.zk.request.IdleConnectionReaper;
-import io.castellan.server.zk.request.ZkServerConnectionRegistry;
-import io.castellan.server.zk.request.ZkSessionAndAuthConfig;
+import io.castellan.server.zk.request.ZkConnectionRegistry;
+import io.castellan.server.zk.request.ZkSessionConfig;
 import io.castellan.server.zk.request.handler.ZkRequestHandlerRegistry;
 import io.castellan.server.zk.session.SessionIdGenerator;
 import io.castellan.server.zk.session.SessionTracker;
@@ -115,15 +115,15 @@ public final class ZooKeeperServer implements AutoCloseable {
    * Holds the client port listener and the JMX registration. They are closed before all other
    * components, so that no request reaches a closed component.
    */
-  private final ReverseOrderResourceCloser endpoints = new ReverseOrderResourceCloser();
+  private final Closer endpoints = new Closer();
 
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
 
   /** The lanes that read or write files in ZooKeeper's data directories. */
   private final List<Lane> storageLanes = new ArrayList<>();
 
   private @Nullable ZkClientPortListener listener;
-  private @Nullable AdminServerAndMonitoringLauncher adminServices;
+  private @Nullable AdminServices adminServices;
   private @Nullable ZkAuditLogger audit;
   private @Nullable ZkWritePipeline writePipeline;
   private @Nullable StateMeter meter;
@@ -156,7 +156,7 @@ public final class ZooKeeperServer implements AutoCloseable {
    */
   private record Pipeline(
       ZkWritePipeline ensemble,
-      ZkServerConnectionRegistry clients,
+      ZkConnectionRegistry clients,
       ZkSnapshotScheduler snapshots,
       ZkAclChecker acls,
       Function<ZkSessionValidator, ZkTxnPreparer> preparerFactory) {}
@@ -231,8 +231,8 @@ public final class ZooKeeperServer implements AutoCloseable {
   }
 
   /**
-   * Opens the server's components in startup order. At shutdown, each {@link
-   * ReverseOrderResourceCloser} closes the components registered with it in reverse order.
+   * Opens the server's components in startup order. At shutdown, each {@link Closer} closes the
+   * components registered with it in reverse order.
    */
   private void startComponents() throws IOException {
     openAudit();
@@ -259,9 +259,8 @@ public final class ZooKeeperServer implements AutoCloseable {
 
     // Start the background work: session expiry, maintenance and the JVM pause monitor.
     scheduleMaintenance(storage.directories(), lanes, pipeline);
-    ZkMonitoringDataSources admin = createAdminContext(storage.directories(), lanes, pipeline);
-    AdminServerAndMonitoringLauncher services =
-        resources.add(new AdminServerAndMonitoringLauncher(admin, transport));
+    AdminContext admin = createAdminContext(storage.directories(), lanes, pipeline);
+    AdminServices services = resources.add(new AdminServices(admin, transport));
     services.startPauseMonitor(config.monitoring(), clock, onFailure);
     DataTreeOptions treeOptions = storage.tree().image().options();
     lanes.start();
@@ -369,7 +368,7 @@ public final class ZooKeeperServer implements AutoCloseable {
             appender,
             snapshots,
             metrics);
-    ZkServerConnectionRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
+    ZkConnectionRegistry clients = createClientRegistry(ensemble, acls, requestLimits);
     ensemble.setClients(clients);
     return new Pipeline(ensemble, clients, snapshots, acls, preparerFactory);
   }
@@ -388,12 +387,12 @@ public final class ZooKeeperServer implements AutoCloseable {
         metrics.txnLog());
   }
 
-  private ZkServerConnectionRegistry createClientRegistry(
+  private ZkConnectionRegistry createClientRegistry(
       ZkWritePipeline ensemble, ZkAclChecker acls, ZkRequestLimits requestLimits) {
     ZooEnsemble ensembleConfig = config.ensemble();
     ZooAuth.Required required = config.auth().required();
-    ZkSessionAndAuthConfig sessionConfig =
-        new ZkSessionAndAuthConfig(
+    ZkSessionConfig sessionConfig =
+        new ZkSessionConfig(
             config.sessions().minTimeoutMs(),
             config.sessions().maxTimeoutMs(),
             config.limits().sessionlessTimeoutMs(),
@@ -403,8 +402,8 @@ public final class ZooKeeperServer implements AutoCloseable {
             ensembleConfig == null ? LocalSessions.OFF : config.roles().localSessions(),
             requestLimits);
     long serverId = ensembleConfig == null ? STANDALONE_SERVER_ID : ensembleConfig.own().id();
-    ZkServerConnectionRegistry clients =
-        new ZkServerConnectionRegistry(
+    ZkConnectionRegistry clients =
+        new ZkConnectionRegistry(
             ensemble, sessionConfig, new SessionIdGenerator(serverId, clock.wallClockMs()));
     if (audit != null) {
       clients.audit(audit);
@@ -432,7 +431,7 @@ public final class ZooKeeperServer implements AutoCloseable {
           resources
               .add(NettyTransport.open("zk-quorum", 1))
               .withSecurity(
-                  QuorumChannelSecurityInitializer.of(
+                  QuorumSecurityInitializer.of(
                       config.tls().quorum(),
                       config.auth().betweenServers(),
                       ensembleConfig.membership()));
@@ -479,9 +478,9 @@ public final class ZooKeeperServer implements AutoCloseable {
     lanes.txnLog().execute(deletedFiles::start);
   }
 
-  private ZkMonitoringDataSources createAdminContext(
+  private AdminContext createAdminContext(
       ZkDataDirectories directories, Lanes lanes, Pipeline pipeline) {
-    return ZkMonitoringDataSources.of(
+    return AdminContext.of(
         lanes.admin(),
         pipeline.clients(),
         pipeline.ensemble(),
@@ -490,7 +489,7 @@ public final class ZooKeeperServer implements AutoCloseable {
         configSummary(directories));
   }
 
-  private void registerMBeans(ZkMonitoringDataSources admin, Lane adminLane) {
+  private void registerMBeans(AdminContext admin, Lane adminLane) {
     ZooEnsemble ensembleConfig = config.ensemble();
     QuorumPeerJmxConfig peerConfig =
         ensembleConfig == null ? null : QuorumPeerJmxConfig.of(config, ensembleConfig.own().id());
@@ -589,8 +588,8 @@ public final class ZooKeeperServer implements AutoCloseable {
     }
   }
 
-  private void serveClients(ZkMonitoringDataSources admin, ZkSaslAuthenticator sasl) {
-    ZkServerConnectionRegistry clients = admin.clients();
+  private void serveClients(AdminContext admin, ZkSaslAuthenticator sasl) {
+    ZkConnectionRegistry clients = admin.clients();
     ZkWritePipeline ensemble = admin.ensemble();
     ZooLimits limits = config.limits();
     ZkOutstandingRequestLimiter requestLimiter =

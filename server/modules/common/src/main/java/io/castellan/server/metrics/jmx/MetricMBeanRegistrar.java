@@ -117,7 +117,7 @@ final class MetricMBeanRegistrar<E> {
                 .append(UNQUOTED.matcher(value).matches() ? value : ObjectName.quote(value)));
     metricsByMBean.forEach(
         (mbeanName, metrics) -> {
-          MetricMBeanAttributesBuilder attributes = new MetricMBeanAttributesBuilder(newMeter);
+          MetricAttributes attributes = new MetricAttributes(newMeter);
           metrics.forEach(metric -> attributes.add(metric, () -> metric.read(registration.entity)));
           ObjectName name = objectName(mbeanName + keyProperties);
           registration.names.add(name);

@@ -33,7 +33,7 @@ final class JvmMetrics {
   private JvmMetrics() {}
 
   /** Adds all JVM and process metrics, which takes a few milliseconds. */
-  static void addTo(PrometheusTextFormatWriter out) {
+  static void addTo(PrometheusWriter out) {
     addMemory(out);
     addBufferPools(out);
     addCollectors(out);
@@ -50,7 +50,7 @@ final class JvmMetrics {
     out.gauge("jvm_runtime_info", "JVM version information.").add(version, 1);
   }
 
-  private static void addMemory(PrometheusTextFormatWriter out) {
+  private static void addMemory(PrometheusWriter out) {
     Map<MetricLabels, MemoryUsage> areas = new LinkedHashMap<>();
     var memory = ManagementFactory.getMemoryMXBean();
     areas.put(MetricLabels.of("area", "heap"), memory.getHeapMemoryUsage());
@@ -64,10 +64,7 @@ final class JvmMetrics {
   }
 
   private static void addUsage(
-      PrometheusTextFormatWriter out,
-      String name,
-      String subject,
-      Map<MetricLabels, MemoryUsage> usages) {
+      PrometheusWriter out, String name, String subject, Map<MetricLabels, MemoryUsage> usages) {
     for (String pattern : List.of(name + "_bytes_%s", name + "_%s_bytes")) {
       addEach(
           out, pattern.formatted("used"), "Used bytes of " + subject, usages, MemoryUsage::getUsed);
@@ -93,16 +90,16 @@ final class JvmMetrics {
   }
 
   private static <T> void addEach(
-      PrometheusTextFormatWriter out,
+      PrometheusWriter out,
       String name,
       String help,
       Map<MetricLabels, T> byLabel,
       ToLongFunction<T> value) {
-    PrometheusTextFormatWriter.Family family = out.gauge(name, help);
+    PrometheusWriter.Family family = out.gauge(name, help);
     byLabel.forEach((labels, t) -> family.add(labels, (double) value.applyAsLong(t)));
   }
 
-  private static void addBufferPools(PrometheusTextFormatWriter out) {
+  private static void addBufferPools(PrometheusWriter out) {
     Map<MetricLabels, BufferPoolMXBean> pools = new LinkedHashMap<>();
     for (var pool : ManagementFactory.getPlatformMXBeans(BufferPoolMXBean.class)) {
       pools.put(MetricLabels.of("pool", pool.getName()), pool);
@@ -128,8 +125,8 @@ final class JvmMetrics {
         BufferPoolMXBean::getCount);
   }
 
-  private static void addCollectors(PrometheusTextFormatWriter out) {
-    PrometheusTextFormatWriter.Family collections =
+  private static void addCollectors(PrometheusWriter out) {
+    PrometheusWriter.Family collections =
         out.summary("jvm_gc_collection_seconds", "Time spent in garbage collection, in seconds.");
     for (GarbageCollectorMXBean gc : ManagementFactory.getGarbageCollectorMXBeans()) {
       MetricLabels collector = MetricLabels.of("gc", gc.getName());
@@ -138,7 +135,7 @@ final class JvmMetrics {
     }
   }
 
-  private static void addClasses(PrometheusTextFormatWriter out) {
+  private static void addClasses(PrometheusWriter out) {
     var classes = ManagementFactory.getClassLoadingMXBean();
     for (String name : List.of("jvm_classes_loaded", "jvm_classes_currently_loaded")) {
       gauge(out, name, "Number of classes currently loaded.", classes.getLoadedClassCount());
@@ -155,7 +152,7 @@ final class JvmMetrics {
         (double) classes.getUnloadedClassCount());
   }
 
-  private static void addThreads(PrometheusTextFormatWriter out) {
+  private static void addThreads(PrometheusWriter out) {
     ThreadMXBean threads = ManagementFactory.getThreadMXBean();
     gauge(out, "jvm_threads_current", "Current number of threads.", threads.getThreadCount());
     gauge(
@@ -189,7 +186,7 @@ final class JvmMetrics {
         byState.merge(thread.getThreadState(), 1, Integer::sum);
       }
     }
-    PrometheusTextFormatWriter.Family states =
+    PrometheusWriter.Family states =
         out.gauge("jvm_threads_state", "Current number of threads by state.");
     byState.forEach((state, count) -> states.add(MetricLabels.of("state", state.name()), count));
   }
@@ -198,7 +195,7 @@ final class JvmMetrics {
     return ids == null ? 0 : ids.length;
   }
 
-  private static void addProcess(PrometheusTextFormatWriter out) {
+  private static void addProcess(PrometheusWriter out) {
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       counter(
           out,
@@ -245,13 +242,11 @@ final class JvmMetrics {
     return Double.parseDouble(words.get(1)) * BYTES_PER_KIB;
   }
 
-  private static void gauge(
-      PrometheusTextFormatWriter out, String name, String help, double value) {
+  private static void gauge(PrometheusWriter out, String name, String help, double value) {
     out.gauge(name, help).add(MetricLabels.NONE, value);
   }
 
-  private static void counter(
-      PrometheusTextFormatWriter out, String name, String help, double value) {
+  private static void counter(PrometheusWriter out, String name, String help, double value) {
     out.counter(name, help).add(MetricLabels.NONE, value);
   }
 }

@@ -31,9 +31,9 @@ final class PrometheusConverter {
    */
   private static final String REQUEST_TIME = "kafka_network_requestmetrics_totaltimems";
 
-  private final PrometheusTextFormatWriter out;
+  private final PrometheusWriter out;
 
-  PrometheusConverter(PrometheusTextFormatWriter out) {
+  PrometheusConverter(PrometheusWriter out) {
     this.out = out;
   }
 
@@ -43,7 +43,7 @@ final class PrometheusConverter {
    */
   void add(MetricsSnapshot snapshot) {
     for (MetricsSnapshot.Family family : snapshot.families()) {
-      add(PrometheusMetricNameMapper.of(family.descriptor(), family.type()), family);
+      add(PrometheusNames.of(family.descriptor(), family.type()), family);
     }
   }
 
@@ -69,8 +69,7 @@ final class PrometheusConverter {
     }
   }
 
-  private static void addNumbers(
-      PrometheusTextFormatWriter.Family target, MetricsSnapshot.Family family) {
+  private static void addNumbers(PrometheusWriter.Family target, MetricsSnapshot.Family family) {
     if (family.samples().size() > 1) {
       target.addLazily(family.samples(), PrometheusConverter::number);
     } else {
@@ -91,9 +90,8 @@ final class PrometheusConverter {
    * and a separate {@code _count} counter.
    */
   private void addHistograms(String name, String help, MetricsSnapshot.Family family) {
-    PrometheusTextFormatWriter.Family quantiles = out.gauge(name, help);
-    PrometheusTextFormatWriter.Family counts =
-        out.counter(name + "_count", "Number of values in " + name);
+    PrometheusWriter.Family quantiles = out.gauge(name, help);
+    PrometheusWriter.Family counts = out.counter(name + "_count", "Number of values in " + name);
     for (MetricsSnapshot.Sample sample : family.samples()) {
       SummaryMetricSnapshot micros = (SummaryMetricSnapshot) sample.value();
       if (micros.count() == 0 && !sample.labels().isEmpty()) {
@@ -110,7 +108,7 @@ final class PrometheusConverter {
   }
 
   private static void addMillis(
-      PrometheusTextFormatWriter.Family target,
+      PrometheusWriter.Family target,
       MetricLabels labels,
       String quantile,
       SummaryMetricSnapshot micros) {
@@ -120,9 +118,7 @@ final class PrometheusConverter {
   }
 
   private static void addSummaries(
-      PrometheusTextFormatWriter.Family target,
-      MetricsSnapshot.Family family,
-      List<String> quantiles) {
+      PrometheusWriter.Family target, MetricsSnapshot.Family family, List<String> quantiles) {
     for (MetricsSnapshot.Sample sample : family.samples()) {
       SummaryMetricSnapshot summary = (SummaryMetricSnapshot) sample.value();
       for (String quantile : quantiles) {

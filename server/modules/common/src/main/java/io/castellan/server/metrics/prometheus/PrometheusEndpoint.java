@@ -1,7 +1,7 @@
 package io.castellan.server.metrics.prometheus;
 
+import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
-import io.castellan.server.http.HttpRequestAndResponder;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import io.castellan.server.net.NettyTransport;
@@ -51,7 +51,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
     return listener.address();
   }
 
-  private void handle(HttpRequestAndResponder request) {
+  private void handle(HttpCall request) {
     if (!request.path().equals(PATH)) {
       request.respond(NOT_FOUND, "text/plain", "Not found. Metrics are served at " + PATH + "\n");
       return;
@@ -62,7 +62,7 @@ public final class PrometheusEndpoint implements AutoCloseable {
     }
   }
 
-  private void scrape(HttpRequestAndResponder request) {
+  private void scrape(HttpCall request) {
     var unused =
         response()
             .whenComplete(

@@ -27,7 +27,7 @@ public final class PrometheusExposition {
    * respond in time is left out. Blocks, so it must not be called on an event loop or a lane.
    */
   public static PrometheusScrapeBody scrape(List<ServerMetricsReader> servers) {
-    PrometheusTextFormatWriter families = read(servers);
+    PrometheusWriter families = read(servers);
     JvmMetrics.addTo(families);
     return families.toBody();
   }
@@ -37,7 +37,7 @@ public final class PrometheusExposition {
    * primary name, and not also under its alias.
    */
   public static PrometheusScrapeBody format(MetricsSnapshot snapshot, boolean includeJvmMetrics) {
-    PrometheusTextFormatWriter families = new PrometheusTextFormatWriter();
+    PrometheusWriter families = new PrometheusWriter();
     new PrometheusConverter(families).add(snapshot);
     if (includeJvmMetrics) {
       JvmMetrics.addTo(families);
@@ -45,7 +45,7 @@ public final class PrometheusExposition {
     return families.toBody();
   }
 
-  private static PrometheusTextFormatWriter read(List<ServerMetricsReader> servers) {
+  private static PrometheusWriter read(List<ServerMetricsReader> servers) {
     List<CompletableFuture<MetricsSnapshot>> reads =
         servers.stream()
             .map(
@@ -55,7 +55,7 @@ public final class PrometheusExposition {
                         .orTimeout(READ_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                         .exceptionally(PrometheusExposition::onReadFailure))
             .toList();
-    PrometheusTextFormatWriter families = new PrometheusTextFormatWriter();
+    PrometheusWriter families = new PrometheusWriter();
     PrometheusConverter converter = new PrometheusConverter(families);
     for (CompletableFuture<MetricsSnapshot> read : reads) {
       MetricsSnapshot snapshot = read.join();

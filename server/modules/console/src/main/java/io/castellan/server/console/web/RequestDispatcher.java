@@ -4,7 +4,7 @@ import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.KafkaHostAclChecker;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.http.HttpCall;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -58,7 +58,7 @@ public final class RequestDispatcher {
   }
 
   /** Handles a request for a page, a file or the API, and responds to it. */
-  public void handle(HttpRequestAndResponder http, byte[] body) {
+  public void handle(HttpCall http, byte[] body) {
     WebRequest request = new WebRequest(http, body);
     UserSession session = authenticator.anonymous();
     WebResponse response;
@@ -77,8 +77,7 @@ public final class RequestDispatcher {
    * Passes the request to {@code responder} if the user has Describe permission on the cluster.
    * Otherwise sends an error response.
    */
-  public void ifMayDescribeCluster(
-      HttpRequestAndResponder http, Consumer<HttpRequestAndResponder> responder) {
+  public void ifMayDescribeCluster(HttpCall http, Consumer<HttpCall> responder) {
     WebRequest request = new WebRequest(http, new byte[0]);
     UserSession session = authenticator.anonymous();
     try {

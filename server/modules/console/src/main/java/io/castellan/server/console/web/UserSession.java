@@ -8,7 +8,7 @@ import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.client.ZooKeeperCredentials;
 import io.castellan.server.console.client.ZooKeeperSession;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -30,7 +30,7 @@ public final class UserSession {
   private final String csrfToken;
   private final Attachments attachments;
   private final @Nullable WebRequest request;
-  private final ReverseOrderResourceCloser requestResources = new ReverseOrderResourceCloser();
+  private final Closer requestResources = new Closer();
 
   private volatile @Nullable AcceptedLogin lastLogin;
 
@@ -44,7 +44,7 @@ public final class UserSession {
   /** The state that is shared by all requests of one console session. */
   private static final class Attachments {
     private final Map<Class<?>, AutoCloseable> byType = new HashMap<>();
-    private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
+    private final Closer resources = new Closer();
     private boolean closed;
   }
 

@@ -1,7 +1,7 @@
 package io.castellan.server.console.web;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.http.HttpCall;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
@@ -24,17 +24,17 @@ final class WebRequest {
   private static final String FORM_TYPE = "application/x-www-form-urlencoded";
   private static final String JSON_TYPE = "application/json";
 
-  private final HttpRequestAndResponder http;
+  private final HttpCall http;
   private final String body;
   private final String prefix;
 
-  WebRequest(HttpRequestAndResponder http, byte[] body) {
+  WebRequest(HttpCall http, byte[] body) {
     this.http = http;
     this.body = new String(body, StandardCharsets.UTF_8);
     this.prefix = Objects.requireNonNullElse(PathPrefix.parse(http.header(PathPrefix.HEADER)), "");
   }
 
-  HttpRequestAndResponder http() {
+  HttpCall http() {
     return http;
   }
 

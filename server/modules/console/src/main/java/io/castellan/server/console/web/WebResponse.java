@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.http.HttpCall;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -76,7 +76,7 @@ final class WebResponse {
     return header("Cache-Control", "no-store");
   }
 
-  void sendTo(HttpRequestAndResponder http) {
+  void sendTo(HttpCall http) {
     headers.put("Set-Cookie", cookies);
     http.respond(status, contentType, headers, body);
   }

@@ -6,7 +6,7 @@ import io.castellan.server.config.OffsetsSettings;
 import io.castellan.server.config.ShareStateSettings;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.store.TopicStore;
 import java.util.Map;
 import java.util.Set;
@@ -114,7 +114,7 @@ public final class AutoTopicCreationManager {
   public int maxConcurrentCreations() {
     int partitions = Math.max(1, config.topicCreation().partitionCount());
     return Math.max(
-        1, Math.min(MAX_TOPICS, KafkaRequestResourceLimits.get().maxNewPartitions() / partitions));
+        1, Math.min(MAX_TOPICS, KafkaResourceLimits.get().maxNewPartitions() / partitions));
   }
 
   private static String remedy(String topic) {

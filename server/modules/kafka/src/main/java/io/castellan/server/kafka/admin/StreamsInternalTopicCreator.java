@@ -3,7 +3,7 @@ package io.castellan.server.kafka.admin;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.store.TopicStore;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
@@ -49,7 +49,7 @@ public final class StreamsInternalTopicCreator {
     long partitions = 0;
     for (ValidatedNewTopic.Spec spec : specs) {
       if (partitions > 0
-          && partitions + spec.partitions() > KafkaRequestResourceLimits.get().maxNewPartitions()) {
+          && partitions + spec.partitions() > KafkaResourceLimits.get().maxNewPartitions()) {
         // Creating this topic too would exceed the limit on new partitions per request. The Streams
         // application's next heartbeat triggers the creation of the remaining topics.
         return;
@@ -57,7 +57,7 @@ public final class StreamsInternalTopicCreator {
       if (attempts.putIfAbsent(spec.name(), new Attempt(IN_FLIGHT, "")) != null) {
         continue;
       }
-      String limitError = KafkaRequestResourceLimits.get().checkNewPartitions(spec.partitions());
+      String limitError = KafkaResourceLimits.get().checkNewPartitions(spec.partitions());
       if (limitError == null) {
         partitions += Math.max(1, spec.partitions());
         create(spec, retryBackoffMs);

@@ -24,7 +24,7 @@ import io.castellan.server.kafka.txn.rpc.InDoubtResolver;
 import io.castellan.server.kafka.txn.rpc.TxnLogReader;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerChannel;
-import io.castellan.server.kafka.txn.rpc.TxnPartitionVerificationMetrics;
+import io.castellan.server.kafka.txn.rpc.TxnVerificationMetrics;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Lane;
@@ -49,8 +49,7 @@ final class BrokerCoordinators implements AutoCloseable {
   private final TxnMarkerAppender markers;
   private final PerBrokerClientCache<TxnMarkerChannel> markerClients;
   private final PerBrokerClientCache<AddPartitionsToTxnChannel> addPartitionsClients;
-  private final TxnPartitionVerificationMetrics addPartitionsMetrics =
-      new TxnPartitionVerificationMetrics();
+  private final TxnVerificationMetrics addPartitionsMetrics = new TxnVerificationMetrics();
   private final PerBrokerClientCache<BrokerClient> txnLogClients;
   private final InDoubtResolver inDoubtResolver;
   private final GroupCoordinatorService groups;

@@ -4,11 +4,11 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
 import io.castellan.server.kafka.metrics.BrokerState;
 import io.castellan.server.kafka.metrics.ClientTelemetryExporter;
 import io.castellan.server.kafka.metrics.ControllerMetrics;
 import io.castellan.server.kafka.metrics.LinuxDiskIoMetrics;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafka.metrics.StateBudgetMetrics;
 import io.castellan.server.kafka.telemetry.ClientTelemetryManager;
 import io.castellan.server.metrics.CastellanVersion;
@@ -46,7 +46,7 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
   private static final long REFRESH_TIMEOUT_MS = 4_500;
 
   private final @Nullable InetSocketAddress endpointAddress =
-      BrokerPrometheusAddressParser.parse(System::getProperty);
+      PrometheusAddress.parse(System::getProperty);
   private final MetricRegistry registry = new MetricRegistry();
   private final long startNanos = System.nanoTime();
   private final BrokerConfig config;

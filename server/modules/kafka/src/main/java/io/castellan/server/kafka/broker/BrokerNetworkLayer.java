@@ -11,12 +11,12 @@ import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.network.AdvertisedListenerChecker;
 import io.castellan.server.kafka.network.Authorizer;
-import io.castellan.server.kafka.network.BatchedPartialFrameCounter;
-import io.castellan.server.kafka.network.ClientRequestStartupBarrier;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
-import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.network.PartialFrameCounter;
+import io.castellan.server.kafka.network.ProduceMemoryLimiter;
 import io.castellan.server.kafka.network.SocketServerMetrics;
+import io.castellan.server.kafka.network.StartupGate;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaMetrics;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
@@ -40,7 +40,7 @@ import java.io.IOException;
 final class BrokerNetworkLayer implements AutoCloseable {
   private final KafkaApiHandlerRegistry apiTable = new KafkaApiHandlerRegistry();
   private final AdvertisedListenerChecker advertisedChecker = new AdvertisedListenerChecker();
-  private final ClientRequestStartupBarrier startupGate = new ClientRequestStartupBarrier();
+  private final StartupGate startupGate = new StartupGate();
   private final String interBrokerListener;
   private final NettyTransport eventLoops;
   private final NettyTransport transport;
@@ -48,7 +48,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
   private final ListenerSecurityManager listenerSecurity;
   private final ClientQuotaManager quotas;
   private final DynamicConnectionQuotas connectionQuotas;
-  private final SharedKafkaListenerState context;
+  private final ListenerContext context;
   private final BrokerListenerManager listeners;
 
   BrokerNetworkLayer(
@@ -74,15 +74,15 @@ final class BrokerNetworkLayer implements AutoCloseable {
                 config.sockets(), transport, apiTable, codecs, listenerSecurity, context));
   }
 
-  private SharedKafkaListenerState listenerContext(SocketLimits sockets, Authorizer authorizer) {
+  private ListenerContext listenerContext(SocketLimits sockets, Authorizer authorizer) {
     long directMemoryShare =
         Math.max(sockets.requestMaxBytes(), PlatformDependent.maxDirectMemory() / 4);
-    return new SharedKafkaListenerState(
+    return new ListenerContext(
         connectionQuotas.quotas(),
-        new QueuedProduceRequestLimiter(
+        new ProduceMemoryLimiter(
             sockets.queuedMaxRequests(),
             sockets.queuedMaxBytes() > 0 ? sockets.queuedMaxBytes() : directMemoryShare),
-        BatchedPartialFrameCounter.newLimit(directMemoryShare),
+        PartialFrameCounter.newLimit(directMemoryShare),
         new SocketServerMetrics(),
         advertisedChecker,
         startupGate,
@@ -96,7 +96,7 @@ final class BrokerNetworkLayer implements AutoCloseable {
 
   /**
    * Tells the limiter of queued Produce requests how many lanes are blocked by a stalled disk; see
-   * {@link QueuedProduceRequestLimiter#onStalledLanesChanged}.
+   * {@link ProduceMemoryLimiter#onStalledLanesChanged}.
    */
   void onStalledLanesChanged(int stalledLanes) {
     context.produceLimiter().onStalledLanesChanged(stalledLanes);

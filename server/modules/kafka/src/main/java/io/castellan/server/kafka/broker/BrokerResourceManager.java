@@ -8,7 +8,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.lane.SharedQueueExecutor;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -24,8 +24,8 @@ final class BrokerResourceManager implements BrokerResources, AutoCloseable {
 
   private final Clock clock;
   private final BiConsumer<Lane, Throwable> onFailure;
-  private final ReverseOrderResourceCloser resources = new ReverseOrderResourceCloser();
-  private final ReverseOrderResourceCloser maintenance = new ReverseOrderResourceCloser();
+  private final Closer resources = new Closer();
+  private final Closer maintenance = new Closer();
   private final CompletableFuture<Void> killed = new CompletableFuture<>();
   private final Scope state = StateBudget.PROCESS.scope();
   private final Lane maintenanceLane;

@@ -20,7 +20,7 @@ import io.castellan.server.kafka.partition.LogMaintenanceScheduler;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
-import io.castellan.server.kafka.partition.StalledDiskControllerRequestGuard;
+import io.castellan.server.kafka.partition.StalledDiskGuard;
 import io.castellan.server.kafka.partition.cleaner.LogCleaner;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.store.UnsupportedTopics;
@@ -162,7 +162,7 @@ record BrokerStorageLayer(
   ReplicaStateChangeApplier withStallProtection(ReplicaStateChangeApplier applier) {
     return stallDetector == null
         ? applier
-        : StalledDiskControllerRequestGuard.wrap(applier, replicaManager, stallDetector);
+        : StalledDiskGuard.wrap(applier, replicaManager, stallDetector);
   }
 
   private static LogDirLanes createLanes(

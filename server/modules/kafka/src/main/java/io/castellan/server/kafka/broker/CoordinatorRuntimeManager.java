@@ -13,7 +13,7 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import java.io.IOException;
@@ -108,7 +108,7 @@ final class CoordinatorRuntimeManager {
             TopicNames.CONSUMER_OFFSETS,
             TopicNames.TRANSACTION_STATE,
             TopicNames.SHARE_GROUP_STATE)) {
-      for (ThreadSafePartitionFacade partition : partitions.ofTopic(topic)) {
+      for (PartitionHandle partition : partitions.ofTopic(topic)) {
         bytes += partition.view().sizeInBytes();
       }
     }
@@ -141,7 +141,7 @@ final class CoordinatorRuntimeManager {
     // Loading a partition that is no longer hosted fails without touching a disk.
     IntFunction<Executor> loaderOf =
         partition -> {
-          ThreadSafePartitionFacade hosted = partitions.find(topic, partition);
+          PartitionHandle hosted = partitions.find(topic, partition);
           return hosted == null
               ? maintenanceLane
               : loaders.getOrDefault(hosted.logDirectory(), maintenanceLane);

@@ -11,10 +11,10 @@ import io.castellan.server.kafka.common.GroupLag;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
-import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
+import io.castellan.server.kafka.coordinator.LocalCoordinatorLog;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
-import io.castellan.server.kafka.group.JoinGroupMetadataMemoryLimiter;
+import io.castellan.server.kafka.group.JoinMetadataLimiter;
 import io.castellan.server.kafka.group.assignor.RangeAssignor;
 import io.castellan.server.kafka.group.assignor.UniformAssignor;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
@@ -31,9 +31,9 @@ import io.castellan.server.kafka.group.share.ShareGroupConfigAndServices;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.metrics.GroupCoordinatorCounters;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
-import io.castellan.server.kafka.share.runtime.SharePartitionStateInitializer;
+import io.castellan.server.kafka.share.runtime.ShareStateInitializer;
 import io.castellan.server.kafka.share.runtime.ShareStatePersister;
 import io.castellan.server.net.BlockingTaskThreadPools;
 import java.util.ArrayList;
@@ -118,7 +118,7 @@ final class GroupCoordinatorService {
             config.shareGroups().maxSize(),
             shareHeartbeatConfigs,
             cluster,
-            new SharePartitionStateInitializer(
+            new ShareStateInitializer(
                 shareStates,
                 (groupId, responder) ->
                     runOnShareGroup(
@@ -137,9 +137,9 @@ final class GroupCoordinatorService {
     StreamsGroupFactory streamsGroups =
         new StreamsGroupFactory(config.streamsGroups(), brokerConfig, cluster);
     groupFactories.put(GroupKind.STREAMS, streamsGroups.factory());
-    JoinGroupMetadataMemoryLimiter metadataLimiter =
-        new JoinGroupMetadataMemoryLimiter(
-            KafkaRequestResourceLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
+    JoinMetadataLimiter metadataLimiter =
+        new JoinMetadataLimiter(
+            KafkaResourceLimits.get().maxHeldBytes(), new AtomicLong()::addAndGet);
     this.runtime =
         host.createRuntime(
             ConsumerOffsetsTopic.NAME,
@@ -153,7 +153,7 @@ final class GroupCoordinatorService {
                     metadataLimiter,
                     host.state(),
                     host.loadGuard()),
-            new PartitionBackedCoordinatorLog(
+            new LocalCoordinatorLog(
                 ConsumerOffsetsTopic.NAME,
                 host.partitions(),
                 (short) offsets.requiredAcks(),

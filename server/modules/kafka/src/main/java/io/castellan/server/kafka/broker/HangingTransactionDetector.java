@@ -4,7 +4,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
@@ -88,12 +88,12 @@ final class HangingTransactionDetector {
    * Returns whether this broker leads the partition and an open transaction holds back its last
    * stable offset.
    */
-  private static boolean hasOpenTransaction(ThreadSafePartitionFacade partition) {
+  private static boolean hasOpenTransaction(PartitionHandle partition) {
     LogView view = partition.view();
     return partition.role().isLeader() && view.lastStableOffset() < view.highWatermark();
   }
 
-  private void describeProducers(ThreadSafePartitionFacade partition) {
+  private void describeProducers(PartitionHandle partition) {
     partition.describeProducers(
         (error, producers) ->
             lane.execute(() -> onProducers(partition.topicPartition(), producers)));

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.lane.Lane;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -171,7 +171,7 @@ final class IsrRejoinTracker {
     }
   }
 
-  private static Replica stateOf(@Nullable ThreadSafePartitionFacade partition, int brokerId) {
+  private static Replica stateOf(@Nullable PartitionHandle partition, int brokerId) {
     if (partition == null) {
       return Replica.UNASSIGNED;
     } else if (partition.role().addingReplicas().contains(brokerId)) {

@@ -14,7 +14,7 @@ import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metrics.BrokerState;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
@@ -25,7 +25,7 @@ import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lifecycle.ReverseOrderResourceCloser;
+import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
 import java.io.IOException;
@@ -65,10 +65,10 @@ public final class KafkaBroker implements AutoCloseable {
    * The resources, such as the listeners, that must stay open during controlled shutdown. They are
    * closed right after it, before all other resources.
    */
-  private final ReverseOrderResourceCloser serving = new ReverseOrderResourceCloser();
+  private final Closer serving = new Closer();
 
   /** The locks on the log directories, which are released last. */
-  private final ReverseOrderResourceCloser locks = new ReverseOrderResourceCloser();
+  private final Closer locks = new Closer();
 
   private @Nullable BrokerListenerManager listeners;
   private @Nullable BrokerLifecycle lifecycle;
@@ -151,7 +151,7 @@ public final class KafkaBroker implements AutoCloseable {
     long startedMs = runtime.clock().monotonicMs();
     // Parse the request limits first, so that an invalid limit fails startup immediately and not
     // later, while a component is starting or a request is being handled.
-    KafkaRequestResourceLimits unused = KafkaRequestResourceLimits.get();
+    KafkaResourceLimits unused = KafkaResourceLimits.get();
     monitoring = new BrokerMetricsPublisher(config, runtime);
     LogDirectories directories =
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);

@@ -5,7 +5,7 @@ import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.SocketLimits;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaListener;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.ServerSocketListener;
@@ -19,7 +19,7 @@ final class KafkaListenerFactory {
   private final KafkaApiHandlerRegistry handlers;
   private final Codecs codecs;
   private final ListenerSecurityManager security;
-  private final SharedKafkaListenerState context;
+  private final ListenerContext context;
 
   KafkaListenerFactory(
       SocketLimits sockets,
@@ -27,7 +27,7 @@ final class KafkaListenerFactory {
       KafkaApiHandlerRegistry handlers,
       Codecs codecs,
       ListenerSecurityManager security,
-      SharedKafkaListenerState context) {
+      ListenerContext context) {
     this.sockets = sockets;
     this.transport = transport;
     this.handlers = handlers;

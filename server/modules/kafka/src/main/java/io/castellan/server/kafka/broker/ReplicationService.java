@@ -10,7 +10,7 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
-import io.castellan.server.kafka.partition.ReplicationConfigAndServices;
+import io.castellan.server.kafka.partition.ReplicationContext;
 import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherManager;
@@ -100,8 +100,8 @@ final class ReplicationService implements AutoCloseable {
   }
 
   /** Returns the config and services that partitions need for replication. */
-  ReplicationConfigAndServices replicationContext() {
-    return new ReplicationConfigAndServices(
+  ReplicationContext replicationContext() {
+    return new ReplicationContext(
         config.replication().lagTimeMs(),
         brokerLiveness(),
         lifecycle.controllerClient().isrChangeSubmitter(),

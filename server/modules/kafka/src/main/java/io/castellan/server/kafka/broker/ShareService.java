@@ -9,7 +9,7 @@ import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
-import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
+import io.castellan.server.kafka.coordinator.LocalCoordinatorLog;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
@@ -70,7 +70,7 @@ final class ShareService implements AutoCloseable {
     HostedPartitionRegistry partitions = host.partitions();
     ShareStateSettings state = config.shareState();
     CoordinatorLog log =
-        new PartitionBackedCoordinatorLog(
+        new LocalCoordinatorLog(
             ShareGroupStateTopic.NAME,
             partitions,
             PartitionAppendRequest.ACKS_ALL,

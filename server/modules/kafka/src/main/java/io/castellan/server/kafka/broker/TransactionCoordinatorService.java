@@ -6,7 +6,7 @@ import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
-import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
+import io.castellan.server.kafka.coordinator.LocalCoordinatorLog;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -60,7 +60,7 @@ final class TransactionCoordinatorService {
                         sent.transactionalId(),
                         (shard, nowMs, out) -> shard.onMarkers(sent, outcomes, nowMs, out)));
     this.log =
-        new PartitionBackedCoordinatorLog(
+        new LocalCoordinatorLog(
             TransactionStateTopic.NAME,
             host.partitions(),
             PartitionAppendRequest.ACKS_ALL,

@@ -17,13 +17,13 @@ import org.jspecify.annotations.Nullable;
  * COMMIT marker; those of aborted or still open transactions are not. Not thread-safe.
  */
 public final class CoordinatorLoader implements CoordinatorLog.BatchSink {
-  private final CoordinatorRecordReplayListener sink;
+  private final ReplayListener sink;
   private final Records records = new Records();
   private final EntryReader reader = new EntryReader(Expansion.MAX_BYTES);
   private final PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
   private long recordCount;
 
-  public CoordinatorLoader(CoordinatorRecordReplayListener sink) {
+  public CoordinatorLoader(ReplayListener sink) {
     this.sink = sink;
   }
 

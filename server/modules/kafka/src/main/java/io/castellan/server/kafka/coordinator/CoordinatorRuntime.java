@@ -427,7 +427,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
   }
 
   private void endTransaction(PartitionContext context, S shard, Marker marker) {
-    LenientCoordinatorRecordReplayer sink = loader.sinkFor(context.partition, shard);
+    LenientReplayer sink = loader.sinkFor(context.partition, shard);
     int count =
         context.openTransactions.completeTransaction(
             marker.producerId, marker.offset, marker.committed, sink);

@@ -39,8 +39,7 @@ public interface CoordinatorShard {
    * @param leaderEpoch this broker's leader epoch for the partition
    * @param pending a live view of the keys written by open transactions
    */
-  void onLoaded(
-      int leaderEpoch, KeysWrittenByOpenTransactions pending, long nowMs, CoordinatorResult out);
+  void onLoaded(int leaderEpoch, OpenTxnKeys pending, long nowMs, CoordinatorResult out);
 
   /** Called after {@link #onLoaded} if a crash may have removed the log's latest records. */
   default void onTailLost(long nowMs, CoordinatorResult out) {}

@@ -60,7 +60,7 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   private CoordinatorLoadResult<S> read(int partition) {
     long startNanos = System.nanoTime();
     S shard = factory.get();
-    LenientCoordinatorRecordReplayer sink = sinkFor(partition, shard);
+    LenientReplayer sink = sinkFor(partition, shard);
     CoordinatorLoader loader = new CoordinatorLoader(sink);
     ErrorCode error = log.read(partition, loader);
     return new CoordinatorLoadResult<>(
@@ -72,8 +72,8 @@ public final class CoordinatorShardLoader<S extends CoordinatorShard> {
   }
 
   /** Returns a sink that replays records into the shard, and skips and counts unreadable ones. */
-  LenientCoordinatorRecordReplayer sinkFor(int partition, S shard) {
-    return new LenientCoordinatorRecordReplayer(topic, partition, shard, unreadable);
+  LenientReplayer sinkFor(int partition, S shard) {
+    return new LenientReplayer(topic, partition, shard, unreadable);
   }
 
   /** Returns the number of unreadable records skipped since startup. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * before and after compaction. A non-transactional record can supersede a buffered one, so it must
  * be reported with {@link #onApplied}.
  */
-final class PendingTransactionalRecords implements KeysWrittenByOpenTransactions {
+final class PendingTransactionalRecords implements OpenTxnKeys {
 
   /**
    * The bookkeeping for one record key that an open transaction has written. It determines whether
@@ -117,7 +117,7 @@ final class PendingTransactionalRecords implements KeysWrittenByOpenTransactions
    * @return the number of records passed to the sink
    */
   int completeTransaction(
-      long producerId, long markerOffset, boolean committed, CoordinatorRecordReplayListener sink) {
+      long producerId, long markerOffset, boolean committed, ReplayListener sink) {
     ArrayDeque<PendingRecord> pending = byProducer.get(producerId);
     if (pending == null) {
       return 0;

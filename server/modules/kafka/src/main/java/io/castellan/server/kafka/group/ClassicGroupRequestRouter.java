@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 public final class ClassicGroupRequestRouter {
   private final GroupRegistry groups;
   private final GroupMetricsListener metrics;
-  private final JoinGroupMetadataMemoryLimiter.Account metadataBudget;
+  private final JoinMetadataLimiter.Account metadataBudget;
 
   ClassicGroupRequestRouter(
       GroupRegistry groups,
       GroupMetricsListener metrics,
-      JoinGroupMetadataMemoryLimiter.Account metadataBudget) {
+      JoinMetadataLimiter.Account metadataBudget) {
     this.metadataBudget = metadataBudget;
     this.groups = groups;
     this.metrics = metrics;

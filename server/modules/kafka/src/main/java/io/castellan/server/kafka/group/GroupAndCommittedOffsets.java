@@ -56,7 +56,7 @@ final class GroupAndCommittedOffsets {
   boolean isNew() {
     return offsets.isEmpty()
         && group.isEmpty()
-        && !(group instanceof ModernGroup modern && modern.hasRecords());
+        && !(group instanceof ModernGroup<?, ?> modern && modern.hasRecords());
   }
 
   /** Returns how much a commit would add; 0 if it replaces an offset that is at least as large. */

@@ -8,7 +8,7 @@ import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.Group;
@@ -33,7 +33,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
   private final OffsetCommitManager commits;
   private final GroupDeletionManager deletions;
   private final ClassicGroupRequestRouter classic;
-  private final JoinGroupMetadataMemoryLimiter.Account metadataBudget;
+  private final JoinMetadataLimiter.Account metadataBudget;
   private final GroupRecordReplayer replayer;
   private final GroupBudget stateBudget;
   private final PendingTransactionalOffsets pending = new PendingTransactionalOffsets();
@@ -55,7 +55,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
         factories,
         GroupMetricsListener.NOOP,
         () -> ErrorCode.NONE,
-        new JoinGroupMetadataMemoryLimiter(Long.MAX_VALUE, bytes -> 0),
+        new JoinMetadataLimiter(Long.MAX_VALUE, bytes -> 0),
         StateBudget.unlimited(),
         LoadGuard.NONE);
   }
@@ -73,7 +73,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
       Map<GroupKind, ModernGroup.Factory> factories,
       GroupMetricsListener metrics,
       Supplier<ErrorCode> creationCheck,
-      JoinGroupMetadataMemoryLimiter budget,
+      JoinMetadataLimiter budget,
       Scope scope,
       LoadGuard loadGuard) {
     this.stateBudget = new GroupBudget(scope);
@@ -270,10 +270,7 @@ public final class GroupCoordinatorShard implements CoordinatorShard {
 
   @Override
   public void onLoaded(
-      int leaderEpoch,
-      KeysWrittenByOpenTransactions pendingKeys,
-      long nowMs,
-      CoordinatorResult out) {
+      int leaderEpoch, OpenTxnKeys pendingKeys, long nowMs, CoordinatorResult out) {
     pending.track(pendingKeys);
     stateBudget.setPendingOffsets(pending.heapBytes());
     replayer.finish(nowMs, out);

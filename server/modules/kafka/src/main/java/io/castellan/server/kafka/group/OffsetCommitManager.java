@@ -3,11 +3,11 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.GroupAppendErrorMapper;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
-import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,7 +25,7 @@ final class OffsetCommitManager {
    * The maximum total size of the record keys that one offset commit writes. Each key repeats the
    * group id and topic name, so the keys can be far larger than the request.
    */
-  private final int maxKeyBytes = KafkaRequestResourceLimits.get().client().maxCopiedBytes();
+  private final int maxKeyBytes = KafkaResourceLimits.get().client().maxCopiedBytes();
 
   private final GroupRegistry groups;
   private final PendingTransactionalOffsets pending;
@@ -55,7 +55,7 @@ final class OffsetCommitManager {
       long nowMs,
       CoordinatorResult out) {
     GroupAndCommittedOffsets existing = groups.get(groupId);
-    OffsetCommitPartitionValidator validator = validateCommit(existing, request, nowMs);
+    CommitPartitionValidator validator = validateCommit(existing, request, nowMs);
     GroupAndCommittedOffsets entry =
         existing != null ? existing : groups.getOrCreate(groupId, nowMs);
     long growth = growth(entry, request);
@@ -157,7 +157,7 @@ final class OffsetCommitManager {
     groups.budget().setPendingOffsets(pending.heapBytes());
   }
 
-  private static OffsetCommitPartitionValidator validateCommit(
+  private static CommitPartitionValidator validateCommit(
       @Nullable GroupAndCommittedOffsets entry, CommitOffsetsRequest request, long nowMs) {
     OffsetCommitterIdentity committer = request.committer();
     if (committer.inTransaction()
@@ -165,18 +165,18 @@ final class OffsetCommitManager {
         && committer.memberId().isEmpty()
         && committer.instanceId() == null) {
       // Producers older than KIP-447 send no member information, so they cannot be validated.
-      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
+      return CommitPartitionValidator.all(ErrorCode.NONE);
     }
     if (entry != null) {
       return entry.group.validateOffsetCommit(committer, nowMs);
     }
     if (committer.generation() < 0) {
-      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
+      return CommitPartitionValidator.all(ErrorCode.NONE);
     }
     if (!committer.inTransaction()) {
-      return OffsetCommitPartitionValidator.all(ErrorCode.ILLEGAL_GENERATION);
+      return CommitPartitionValidator.all(ErrorCode.ILLEGAL_GENERATION);
     }
-    return OffsetCommitPartitionValidator.all(
+    return CommitPartitionValidator.all(
         committer.supportsEpochErrors()
             ? ErrorCode.GROUP_ID_NOT_FOUND
             : ErrorCode.UNKNOWN_MEMBER_ID);

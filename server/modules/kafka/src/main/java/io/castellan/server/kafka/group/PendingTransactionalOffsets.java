@@ -3,7 +3,7 @@ package io.castellan.server.kafka.group;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -15,14 +15,14 @@ import java.util.function.BiPredicate;
  * by its shard's lane.
  */
 final class PendingTransactionalOffsets {
-  private KeysWrittenByOpenTransactions pendingKeys = KeysWrittenByOpenTransactions.NONE;
+  private OpenTxnKeys pendingKeys = OpenTxnKeys.NONE;
   private long reservedBytes;
 
   /**
    * Stores a live view of the record keys that open transactions have written, from which the
    * pending offsets are looked up. Called once the coordinator's log is loaded.
    */
-  void track(KeysWrittenByOpenTransactions keys) {
+  void track(OpenTxnKeys keys) {
     pendingKeys = keys;
   }
 

@@ -3,12 +3,12 @@ package io.castellan.server.kafka.handler;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Enforces the {@link KafkaRequestResourceLimits} on the changes that one request makes in
- * ZooKeeper. Each instance belongs to one request.
+ * Enforces the {@link KafkaResourceLimits} on the changes that one request makes in ZooKeeper. Each
+ * instance belongs to one request.
  */
 public final class AdminWriteLimiter {
   private long newPartitions;
@@ -18,7 +18,7 @@ public final class AdminWriteLimiter {
    * report for every entry of the request, or null if the count is within the limit.
    */
   public static @Nullable KafkaAdminApiError checkResources(int count) {
-    String limitViolation = KafkaRequestResourceLimits.get().checkChanges(count);
+    String limitViolation = KafkaResourceLimits.get().checkChanges(count);
     return limitViolation == null
         ? null
         : new KafkaAdminApiError(ErrorCode.POLICY_VIOLATION, limitViolation);
@@ -29,7 +29,7 @@ public final class AdminWriteLimiter {
    * listed twice or the request changes too many resources, and null otherwise.
    */
   public static @Nullable KafkaAdminApiError checkConfigResource(
-      KafkaRequestEntryDeduplicator<?> resources, int index) {
+      RequestDeduplicator<?> resources, int index) {
     return resources.isRepeated(index)
         ? new KafkaAdminApiError(
             ErrorCode.INVALID_REQUEST, "Each resource must appear at most once.")
@@ -44,7 +44,7 @@ public final class AdminWriteLimiter {
    */
   public void addPartitions(long count) throws InvalidAdminRequestException {
     long sum = newPartitions + Math.max(0, count);
-    String limitViolation = KafkaRequestResourceLimits.get().checkNewPartitions(sum);
+    String limitViolation = KafkaResourceLimits.get().checkNewPartitions(sum);
     if (limitViolation != null) {
       throw new InvalidAdminRequestException(ErrorCode.INVALID_PARTITIONS, limitViolation);
     }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.partition.BrokerTopicMetrics;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -20,7 +20,7 @@ public final class LocalPartitionLookup {
    * @param error the error for the client, or {@code NONE}
    * @param partition the partition, or null on error
    */
-  public record Result(ErrorCode error, @Nullable ThreadSafePartitionFacade partition) {
+  public record Result(ErrorCode error, @Nullable PartitionHandle partition) {
     private static Result ofError(ErrorCode error) {
       return new Result(error, null);
     }
@@ -49,7 +49,7 @@ public final class LocalPartitionLookup {
 
   /** Looks up a partition that this broker must lead. */
   public Result findLeader(String topic, int partition) {
-    ThreadSafePartitionFacade found = registry.find(topic, partition);
+    PartitionHandle found = registry.find(topic, partition);
     if (found != null) {
       ErrorCode error = found.role().error();
       return error == ErrorCode.NONE ? new Result(error, found) : Result.ofError(error);
@@ -67,7 +67,7 @@ public final class LocalPartitionLookup {
 
   /** Reports that one of a partition's files could not be read. */
   public void onUnreadable(String topic, int partition) {
-    ThreadSafePartitionFacade found = registry.find(topic, partition);
+    PartitionHandle found = registry.find(topic, partition);
     if (found != null) {
       if (!found.partition().isOffline()) {
         metrics(topic).onFetchFailed();
@@ -81,7 +81,7 @@ public final class LocalPartitionLookup {
    * from followers.
    */
   public Result findReadable(String topic, int partition, boolean allowsFollower) {
-    ThreadSafePartitionFacade found = registry.find(topic, partition);
+    PartitionHandle found = registry.find(topic, partition);
     return found != null && allowsFollower && found.role().isFollower()
         ? new Result(ErrorCode.NONE, found)
         : findLeader(topic, partition);

@@ -3,8 +3,8 @@
  * API, and are listed in {@code KafkaApis}. Each handler documents the versions that it supports
  * and how they differ.
  *
- * <p>Handlers hold no per-request state and access partitions only through {@code
- * ThreadSafePartitionFacade} and {@code LogView}.
+ * <p>Handlers hold no per-request state and access partitions only through {@code PartitionHandle}
+ * and {@code LogView}.
  *
  * <p>Every implemented version is advertised, starting from the oldest. Produce and Fetch start at
  * version 0, which Apache Kafka 4.x no longer supports: message formats 0 and 1 are up-converted on

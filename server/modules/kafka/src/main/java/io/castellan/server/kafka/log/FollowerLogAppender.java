@@ -27,12 +27,12 @@ final class FollowerLogAppender {
   }
 
   /**
-   * Validates the batches in a buffer and queues the complete ones for writing. CRCs must match, and
-   * offsets must ascend from the log end offset.
+   * Validates the batches in a buffer and queues the complete ones for writing. CRCs must match,
+   * and offsets must ascend from the log end offset.
    *
    * <p>There is one exception: the first batch of an empty replica may start below its log end
-   * offset. This happens if DeleteRecords moved the leader's log start offset into the middle of that
-   * batch. The replica stores the whole batch, and later advances its log start offset to the
+   * offset. This happens if DeleteRecords moved the leader's log start offset into the middle of
+   * that batch. The replica stores the whole batch, and later advances its log start offset to the
    * leader's.
    */
   LogAppendResult append(
@@ -50,14 +50,21 @@ final class FollowerLogAppender {
         if ((base < nextOffset && !spansStart) || last < base) {
           return LogAppendResult.rejected(
               ErrorCode.CORRUPT_MESSAGE,
-              "batch offsets: " + base + " to " + last + " (expected: >= " + nextOffset + ", ascending)",
+              "batch offsets: "
+                  + base
+                  + " to "
+                  + last
+                  + " (expected: >= "
+                  + nextOffset
+                  + ", ascending)",
               logStartOffset);
         }
         firstOffset = firstOffset < 0 ? base : firstOffset;
         nextOffset = last + 1;
       }
     } catch (InvalidRecordException e) {
-      return LogAppendResult.rejected(ErrorCode.CORRUPT_MESSAGE, String.valueOf(e.getMessage()), logStartOffset);
+      return LogAppendResult.rejected(
+          ErrorCode.CORRUPT_MESSAGE, String.valueOf(e.getMessage()), logStartOffset);
     }
     int validBytes = records.position();
     if (firstOffset >= 0 && firstOffset < logEndOffset) {

@@ -93,7 +93,7 @@ final class PartitionLogFlusher {
   }
 
   void onTruncate(long endOffset) {
-    ActiveSegmentRecoveryCheckpoint.delete(directory);
+    RecoveryMark.delete(directory);
     markedSegment = -1;
     recoveryPoint = Math.min(recoveryPoint, endOffset);
     // A background fsync that is already running does not cover records appended after this
@@ -123,8 +123,7 @@ final class PartitionLogFlusher {
     markedPosition = active.sizeInBytes();
     try {
       active.indexes().writeEntries();
-      new ActiveSegmentRecoveryCheckpoint(
-              endOffset, epochs.entriesBefore(endOffset), List.copyOf(producers.all()))
+      new RecoveryMark(endOffset, epochs.entriesBefore(endOffset), List.copyOf(producers.all()))
           .write(directory, HostCrashDetector.currentBootId());
       return true;
     } catch (StorageException e) {

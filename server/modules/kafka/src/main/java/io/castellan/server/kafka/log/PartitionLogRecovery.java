@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Loads a partition directory after any kind of shutdown. It cleans up leftover files and, after an
  * unclean shutdown, scans the unflushed batches to rebuild the indexes, leader epochs and producer
  * state. After a process crash without a reboot, usually only the batches after the {@link
- * ActiveSegmentRecoveryCheckpoint} are scanned.
+ * RecoveryMark} are scanned.
  *
  * <p>A torn batch at the end of the log is normal after a crash and is truncated with a warning.
  * Zeroed pages at or after the recovery point indicate a power loss; the log is truncated there and
@@ -114,8 +114,8 @@ public final class PartitionLogRecovery {
   private @Nullable ProducerStateManager producersAtEnd;
 
   /**
-   * Whether recovery resumed from the offset and state saved in {@link
-   * ActiveSegmentRecoveryCheckpoint} instead of scanning the whole segment.
+   * Whether recovery resumed from the offset and state saved in {@link RecoveryMark} instead of
+   * scanning the whole segment.
    */
   private boolean resumedFromMark;
 
@@ -403,17 +403,17 @@ public final class PartitionLogRecovery {
   }
 
   /**
-   * Scans the active segment from the offset saved in {@link ActiveSegmentRecoveryCheckpoint},
-   * provided the host has not rebooted since that file was written. Returns the log end offset, or
-   * -1 if the file is missing or unusable.
+   * Scans the active segment from the offset saved in {@link RecoveryMark}, provided the host has
+   * not rebooted since that file was written. Returns the log end offset, or -1 if the file is
+   * missing or unusable.
    */
   private long recoverFromMark() {
     int last = segments.size() - 1;
     LogSegment active = segments.get(last);
-    ActiveSegmentRecoveryCheckpoint mark =
+    RecoveryMark mark =
         checkpoints.hostCrashed
             ? null
-            : ActiveSegmentRecoveryCheckpoint.read(directory, HostCrashDetector.currentBootId());
+            : RecoveryMark.read(directory, HostCrashDetector.currentBootId());
     int position = mark == null ? -1 : positionOf(mark, active);
     if (mark == null || position < 0) {
       if (mark != null && mark.offset() > active.baseOffset()) {
@@ -442,7 +442,7 @@ public final class PartitionLogRecovery {
    * checkpoint no longer matches the log. A mismatch occurs, for example, if Apache Kafka has since
    * truncated the log and appended other records.
    */
-  private int positionOf(ActiveSegmentRecoveryCheckpoint mark, LogSegment active) {
+  private int positionOf(RecoveryMark mark, LogSegment active) {
     SegmentIndexes indexes = active.indexes();
     if (mark.offset() <= active.baseOffset()
         || !active.hasFiles()

@@ -73,7 +73,7 @@ final class PartitionLogRepairer {
           "directory={}",
           directory);
     }
-    ActiveSegmentRecoveryCheckpoint.delete(directory);
+    RecoveryMark.delete(directory);
 
     LogSegment active = segments.active();
     if (active.sizeInBytes() > 0 && !active.isOpen() && active.isLogMissing()) {

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.net.ConnectionHalfCloseEvent;
 import io.castellan.server.net.InboundBackpressureHandler;
 import io.castellan.server.net.ResponseQueue;
-import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.net.ResponseSlot;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.channel.ChannelHandlerContext;
@@ -79,12 +79,12 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private final Codecs codecs;
   private final KafkaConnectionAuthenticator authenticator;
   private final ResponseQueue responses;
-  private final SharedKafkaListenerState listenerContext;
-  private final QueuedProduceRequestLimiter produceLimiter;
+  private final ListenerContext listenerContext;
+  private final ProduceMemoryLimiter produceLimiter;
   private final ConnectionCloseHooks closeHooks = new ConnectionCloseHooks();
   private final LaneTaskBatcher taskBatcher = new LaneTaskBatcher();
-  private final ClientRequestStartupBarrier startupGate;
-  private final AbandonedRebalanceRequestTimer rebalanceTimer;
+  private final StartupGate startupGate;
+  private final AbandonedRebalanceTimer rebalanceTimer;
   private final SocketServerMetrics.Processor socketMetrics;
   private boolean inputDrained;
 
@@ -96,9 +96,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
   private @Nullable String lastClientId;
   private boolean closing;
   private final RequestQuotaUsageTimer requestTimeMeter;
-  
-/** The number of reasons for which reading from the connection is paused. */
-private int pauses;
+
+  /** The number of reasons for which reading from the connection is paused. */
+  private int pauses;
 
   private boolean waitingForProduceMemory;
   private boolean sentOtherRequest;
@@ -110,7 +110,7 @@ private int pauses;
       KafkaConnectionAuthenticator authenticator,
       InboundBackpressureHandler backpressure,
       Executor eventLoop,
-      SharedKafkaListenerState listenerContext) {
+      ListenerContext listenerContext) {
     this.handlers = handlers;
     this.codecs = codecs;
     this.authenticator = authenticator;
@@ -122,7 +122,7 @@ private int pauses;
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
-    this.rebalanceTimer = new AbandonedRebalanceRequestTimer(codecs);
+    this.rebalanceTimer = new AbandonedRebalanceTimer(codecs);
     this.listenerContext = listenerContext;
     this.produceLimiter = listenerContext.produceLimiter();
     this.startupGate = listenerContext.startupGate();
@@ -255,7 +255,7 @@ private int pauses;
     } catch (RequestLimitExceededException e) {
       context.releaseFrame();
       closing |=
-          OverLimitKafkaRequestRejector.reject(
+          RequestRejector.reject(
               context,
               e,
               codecs.of(binding.responseType(), header.apiVersion()),
@@ -273,7 +273,7 @@ private int pauses;
       context.setSoftware(countKey.software());
     }
     Codec<R> codec = codecs.of(binding.responseType(), header.apiVersion());
-    SingleUseRequestResponder responseSlot =
+    ResponseSlot responseSlot =
         responses.next(context.weightBytes(), isProduce ? 1 : NON_PRODUCE_WEIGHT);
     rebalanceTimer.onRequest(ctx.channel(), header, request, responseSlot);
     RequestMetrics.Requests requestMetrics = apiMetrics.forRequest(request);
@@ -323,7 +323,7 @@ private int pauses;
   private void trackClient(ChannelHandlerContext ctx, RequestHeader header, Record request) {
     ApiKey api = header.apiKey();
     if (countKey == null || api == ApiKey.API_VERSIONS) {
-      ClientSoftwareNameAndVersion software = ClientSoftwareNameAndVersion.of(header, request);
+      ClientSoftwareInfo software = ClientSoftwareInfo.of(header, request);
       if (countKey == null || !countKey.software().equals(software)) {
         untrackClient();
         countKey = listenerContext.metrics().increment(socketMetrics, software);
@@ -382,7 +382,6 @@ private int pauses;
     responses.pause(pauses > 0);
   }
 
-
   /** Throttles the client by pausing reads from its connection. May be called from any thread. */
   private void throttleChannel(ChannelHandlerContext ctx, ClientQuotaType quotaType, int ms) {
     try {
@@ -425,7 +424,7 @@ private int pauses;
             -1,
             List.of(),
             false);
-    SingleUseRequestResponder responseSlot = responses.next();
+    ResponseSlot responseSlot = responses.next();
     responseSlot.send(
         OutboundFrame.response(
             ctx.alloc(),

@@ -74,7 +74,7 @@ public final class KafkaListener implements AutoCloseable {
       NettyTransport transport,
       KafkaApiHandlerRegistry handlers,
       Codecs codecs,
-      SharedKafkaListenerState listenerContext)
+      ListenerContext listenerContext)
       throws IOException {
     AtomicReference<@Nullable ServerSocketListener> bound = new AtomicReference<>();
     ConnectionQuotas connectionQuotas = listenerContext.connectionQuotas();
@@ -116,7 +116,7 @@ public final class KafkaListener implements AutoCloseable {
       Config config,
       KafkaApiHandlerRegistry handlers,
       Codecs codecs,
-      SharedKafkaListenerState listenerContext) {
+      ListenerContext listenerContext) {
     ConnectionQuotas connectionQuotas = listenerContext.connectionQuotas();
     if (!(channel.remoteAddress() instanceof InetSocketAddress remote)) {
       channel.close(); // The connection was reset before it was accepted.

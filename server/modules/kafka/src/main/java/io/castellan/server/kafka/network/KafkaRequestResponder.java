@@ -27,8 +27,8 @@ public interface KafkaRequestResponder<R extends Record> {
   void close(String reason);
 
   /**
-   * Rejects a request that exceeds one of the {@link KafkaRequestResourceLimits}. Sends an error if
-   * the response has a top-level error code, and otherwise closes the connection.
+   * Rejects a request that exceeds one of the {@link KafkaResourceLimits}. Sends an error if the
+   * response has a top-level error code, and otherwise closes the connection.
    *
    * @param reason names the limit and a remedy
    */

@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.schema.Codec;
 import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
 import io.castellan.server.kafka.quota.ClientQuotaType;
-import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.net.ResponseSlot;
 import io.netty.buffer.ByteBufAllocator;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -23,7 +23,7 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
   private final RequestContext context;
   private final Codec<R> codec;
   private final ByteBufAllocator allocator;
-  private final SingleUseRequestResponder responseSlot;
+  private final ResponseSlot responseSlot;
   private final RequestMetrics.Requests metrics;
   private final SocketServerMetrics.Processor socketMetrics;
   private final IntConsumer throttler;
@@ -39,7 +39,7 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
       RequestContext context,
       Codec<R> codec,
       ByteBufAllocator allocator,
-      SingleUseRequestResponder responseSlot,
+      ResponseSlot responseSlot,
       RequestMetrics.Requests metrics,
       SocketServerMetrics.Processor socketMetrics,
       IntConsumer throttler) {
@@ -104,13 +104,13 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
     if (api == ApiKey.FETCH
         || api == ApiKey.SHARE_FETCH
         || api == ApiKey.PRODUCE
-        || KafkaRequestResourceLimits.isControlPlane(api)) {
+        || KafkaResourceLimits.isControlPlane(api)) {
       // Responses to Fetch, ShareFetch, Produce and controller requests are exempt from the
       // response size limit. They carry records or report work that is already done, and their size
       // is linear in the request size.
       return encode(response, allocator, Integer.MAX_VALUE);
     }
-    KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();
+    KafkaResourceLimits limits = KafkaResourceLimits.get();
     try {
       return encode(
           response,
@@ -141,9 +141,7 @@ final class KafkaResponseSender<R extends Record> implements KafkaRequestRespond
   }
 
   private void reject(RequestLimitExceededException reason) {
-    complete(
-        () ->
-            OverLimitKafkaRequestRejector.reject(context, reason, codec, allocator, responseSlot));
+    complete(() -> RequestRejector.reject(context, reason, codec, allocator, responseSlot));
   }
 
   @Override

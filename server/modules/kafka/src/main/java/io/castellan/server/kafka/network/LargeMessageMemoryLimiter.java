@@ -32,8 +32,7 @@ final class LargeMessageMemoryLimiter {
    *
    * @throws RequestLimitExceededException if other requests already hold too much memory
    */
-  void reserveRequest(long bytes, KafkaRequestResourceLimits limits)
-      throws RequestLimitExceededException {
+  void reserveRequest(long bytes, KafkaResourceLimits limits) throws RequestLimitExceededException {
     long before = requestBytes.getAndAdd(bytes);
     if (before > 0 && before + bytes > limits.maxHeldBytes()) {
       releaseRequest(bytes);
@@ -55,8 +54,7 @@ final class LargeMessageMemoryLimiter {
    *     hold too much memory
    */
   OutboundFrame encode(
-      BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder,
-      KafkaRequestResourceLimits limits)
+      BiFunction<ByteBufAllocator, Integer, OutboundFrame> encoder, KafkaResourceLimits limits)
       throws RequestLimitExceededException {
     long heldBytes = responseBuffers.metric().usedDirectMemory();
     int maxBytes =
@@ -69,7 +67,7 @@ final class LargeMessageMemoryLimiter {
     } catch (MessageLimitExceededException e) {
       if (e.max() < maxBytes) {
         throw new RequestLimitExceededException(
-            KafkaRequestResourceLimits.tooManyRepeatsMessage(e.max()), false);
+            KafkaResourceLimits.tooManyRepeatsMessage(e.max()), false);
       }
       throw maxBytes == limits.maxResponseBytes()
           ? new RequestLimitExceededException(limits.responseTooLargeMessage(), false)

@@ -34,7 +34,7 @@ public final class RequestContext {
   private final LaneTaskBatcher taskBatcher;
   private final ByteBuf frame;
   private final int frameBytes;
-  private final @Nullable QueuedProduceRequestLimiter produceLimiter;
+  private final @Nullable ProduceMemoryLimiter produceLimiter;
   private final AtomicBoolean frameReleased = new AtomicBoolean();
   private volatile int throttleMs;
 
@@ -48,7 +48,7 @@ public final class RequestContext {
   private volatile ClientQuotaType throttledBy = ClientQuotaType.REQUEST_PERCENTAGE;
 
   private volatile boolean exempt;
-  private ClientSoftwareNameAndVersion software = ClientSoftwareNameAndVersion.UNKNOWN;
+  private ClientSoftwareInfo software = ClientSoftwareInfo.UNKNOWN;
 
   /**
    * Creates the context of a request that was read from a connection.
@@ -59,12 +59,12 @@ public final class RequestContext {
   public RequestContext(
       RequestHeader header,
       KafkaConnectionAuthenticator authenticator,
-      SharedKafkaListenerState listenerContext,
+      ListenerContext listenerContext,
       EventLoop eventLoop,
       ConnectionCloseHooks closeHooks,
       LaneTaskBatcher taskBatcher,
       ByteBuf frame,
-      @Nullable QueuedProduceRequestLimiter produceLimiter) {
+      @Nullable ProduceMemoryLimiter produceLimiter) {
     this.header = header;
     this.connection = authenticator.identity();
     this.authenticator = authenticator;
@@ -88,7 +88,7 @@ public final class RequestContext {
     return new RequestContext(
         header,
         new KafkaConnectionAuthenticator(connection, null, Clock.SYSTEM),
-        SharedKafkaListenerState.unlimited(),
+        ListenerContext.unlimited(),
         eventLoop,
         new ConnectionCloseHooks(),
         new LaneTaskBatcher(),
@@ -97,27 +97,24 @@ public final class RequestContext {
   }
 
   /**
-   * Decodes the frame within the {@link KafkaRequestResourceLimits}. Called once, on the event
-   * loop.
+   * Decodes the frame within the {@link KafkaResourceLimits}. Called once, on the event loop.
    *
    * @throws RequestLimitExceededException if the request exceeds a limit
    */
   <Q extends Record> Q decode(Codec<Q> codec) throws RequestLimitExceededException {
-    KafkaRequestResourceLimits limits = KafkaRequestResourceLimits.get();
+    KafkaResourceLimits limits = KafkaResourceLimits.get();
     WireReader reader = new WireReader(frame, limits.forApi(api()));
     Q request;
     try {
       request = codec.read(reader);
     } catch (MessageLimitExceededException e) {
-      throw new RequestLimitExceededException(KafkaRequestResourceLimits.describe(e), false);
+      throw new RequestLimitExceededException(KafkaResourceLimits.describe(e), false);
     }
-    long fieldBytes =
-        reader.copiedBytes() + GroupIdMemoryOverheadEstimator.extraBytes(request, reader.entries());
+    long fieldBytes = reader.copiedBytes() + GroupIdOverhead.extraBytes(request, reader.entries());
     if (fieldBytes > limits.forApi(api()).maxCopiedBytes()) {
       throw new RequestLimitExceededException(limits.repeatedGroupIdMessage(), false);
     }
-    decodedBytes =
-        (long) reader.entries() * KafkaRequestResourceLimits.BYTES_PER_ENTRY + fieldBytes;
+    decodedBytes = (long) reader.entries() * KafkaResourceLimits.BYTES_PER_ENTRY + fieldBytes;
     if (decodedBytes > LargeMessageMemoryLimiter.THRESHOLD_BYTES
         && isRetainedUntilResponse(api())) {
       LargeMessageMemoryLimiter.INSTANCE.reserveRequest(decodedBytes, limits);
@@ -132,7 +129,7 @@ public final class RequestContext {
    * existing partition. Requests between the controller and brokers are also exempt.
    */
   private static boolean isRetainedUntilResponse(ApiKey api) {
-    return api != ApiKey.FETCH && !KafkaRequestResourceLimits.isControlPlane(api);
+    return api != ApiKey.FETCH && !KafkaResourceLimits.isControlPlane(api);
   }
 
   /**
@@ -262,11 +259,11 @@ public final class RequestContext {
   }
 
   /** Returns the client software, if known. Must be called on the event loop. */
-  public ClientSoftwareNameAndVersion software() {
+  public ClientSoftwareInfo software() {
     return software;
   }
 
-  void setSoftware(ClientSoftwareNameAndVersion clientSoftware) {
+  void setSoftware(ClientSoftwareInfo clientSoftware) {
     software = clientSoftware;
   }
 

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.network;
 
 /**
- * Thrown when a request exceeds one of the {@link KafkaRequestResourceLimits}. The message names
- * the limit and a remedy.
+ * Thrown when a request exceeds one of the {@link KafkaResourceLimits}. The message names the limit
+ * and a remedy.
  */
 final class RequestLimitExceededException extends Exception {
   private static final long serialVersionUID = 1L;

@@ -25,8 +25,7 @@ public final class SocketServerMetrics {
    */
   private static final int MAX_SOFTWARE_KEYS = 4_000;
 
-  private static final ClientSoftwareNameAndVersion OTHERS =
-      new ClientSoftwareNameAndVersion("others", "~");
+  private static final ClientSoftwareInfo OTHERS = new ClientSoftwareInfo("others", "~");
 
   /** The counters of the connections that one event loop serves for one listener. */
   static final class Processor {
@@ -56,13 +55,12 @@ public final class SocketServerMetrics {
    * The key by which connections are counted: the network processor, and the client's software name
    * and version.
    */
-  record CountKey(Processor processor, ClientSoftwareNameAndVersion software) {}
+  record CountKey(Processor processor, ClientSoftwareInfo software) {}
 
   /**
    * The number of open connections to one listener from clients with one software name and version.
    */
-  public record SoftwareCount(
-      String listener, ClientSoftwareNameAndVersion software, int connections) {}
+  public record SoftwareCount(String listener, ClientSoftwareInfo software, int connections) {}
 
   private record ProcessorKey(String listener, Executor eventLoop) {}
 
@@ -82,7 +80,7 @@ public final class SocketServerMetrics {
    *
    * @return the key to pass to {@link #decrement}
    */
-  CountKey increment(Processor processor, ClientSoftwareNameAndVersion software) {
+  CountKey increment(Processor processor, ClientSoftwareInfo software) {
     CountKey key = new CountKey(processor, software);
     if (connections.size() >= MAX_SOFTWARE_KEYS && !connections.containsKey(key)) {
       key = new CountKey(processor, OTHERS);
@@ -101,7 +99,7 @@ public final class SocketServerMetrics {
 
   /** Returns the open connections by listener and client software, the largest count first. */
   public List<SoftwareCount> softwareCounts() {
-    Map<Map.Entry<String, ClientSoftwareNameAndVersion>, Integer> sums = new HashMap<>();
+    Map<Map.Entry<String, ClientSoftwareInfo>, Integer> sums = new HashMap<>();
     connections.forEach(
         (key, count) ->
             sums.merge(Map.entry(key.processor.listener, key.software), count, Integer::sum));

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.lane.LaneSwitchingSerialExecutor;
+import io.castellan.server.lane.MovableExecutor;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -23,7 +23,7 @@ final class DelayedProduceQueue {
   /** An acks=all append that waits for the high watermark to pass its records. */
   private record Entry(long requiredHighWatermark, long deadlineMs, Consumer<ErrorCode> callback) {}
 
-  private final LaneSwitchingSerialExecutor executor;
+  private final MovableExecutor executor;
   private final ArrayDeque<Entry> waiting = new ArrayDeque<>();
 
   /**
@@ -34,7 +34,7 @@ final class DelayedProduceQueue {
   private @Nullable ScheduledTaskHandle timeoutTimer;
   private long timerDeadlineMs = Long.MAX_VALUE;
 
-  DelayedProduceQueue(LaneSwitchingSerialExecutor executor) {
+  DelayedProduceQueue(MovableExecutor executor) {
     this.executor = executor;
   }
 

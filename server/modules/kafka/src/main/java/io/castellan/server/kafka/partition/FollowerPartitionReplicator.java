@@ -40,9 +40,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private volatile boolean failed;
 
   FollowerPartitionReplicator(
-      Partition partition,
-      LeaderAndIsrPartitionState partitionState,
-      ReplicationConfigAndServices context) {
+      Partition partition, LeaderAndIsrPartitionState partitionState, ReplicationContext context) {
     this.partition = partition;
     this.leader = partitionState.leader();
     this.leaderEpoch = partitionState.leaderEpoch();

@@ -16,7 +16,7 @@ public final class HostedPartitionMetrics {
 
   /** Declares the metrics of each partition and each topic, and their broker-wide summaries. */
   public static void declare(MetricRegistry registry, HostedPartitionRegistry partitions) {
-    PerEntityMetrics<ThreadSafePartitionFacade> each =
+    PerEntityMetrics<PartitionHandle> each =
         registry.forEach(
             () -> partitions.all().toList(),
             partition ->
@@ -29,7 +29,7 @@ public final class HostedPartitionMetrics {
     partitions.topicStats().declareMetrics(registry);
   }
 
-  private static void declareLogs(PerEntityMetrics<ThreadSafePartitionFacade> each) {
+  private static void declareLogs(PerEntityMetrics<PartitionHandle> each) {
     MBeanNamePrefix log = new MBeanNamePrefix("kafka.log", "Log");
     each.gauge(log.metric("Size", "Size of the log in bytes"), p -> p.view().sizeInBytes());
     each.gauge(log.metric("NumLogSegments", "Segments in the log"), p -> p.view().segmentCount());
@@ -39,7 +39,7 @@ public final class HostedPartitionMetrics {
         log.metric("LogEndOffset", "Offset of the next record"), p -> p.view().logEndOffset());
   }
 
-  private static void declareReplicas(PerEntityMetrics<ThreadSafePartitionFacade> each) {
+  private static void declareReplicas(PerEntityMetrics<PartitionHandle> each) {
     MBeanNamePrefix type = new MBeanNamePrefix("kafka.cluster", "Partition");
     each.gauge(
         type.metric("UnderReplicated", "1 on the leader if a replica is outside the ISR"),
@@ -96,27 +96,26 @@ public final class HostedPartitionMetrics {
         () -> count(partitions, p -> p.role().isLeader() && p.role().isReassigning()));
   }
 
-  private static int count(
-      HostedPartitionRegistry partitions, Predicate<ThreadSafePartitionFacade> filter) {
+  private static int count(HostedPartitionRegistry partitions, Predicate<PartitionHandle> filter) {
     return (int) partitions.all().filter(filter).count();
   }
 
-  private static boolean isUnderReplicated(ThreadSafePartitionFacade partition) {
+  private static boolean isUnderReplicated(PartitionHandle partition) {
     PartitionRole role = partition.role();
     return role.isLeader() && role.isUnderReplicated();
   }
 
-  private static boolean isUnderMinIsr(ThreadSafePartitionFacade partition) {
+  private static boolean isUnderMinIsr(PartitionHandle partition) {
     PartitionRole role = partition.role();
     return role.isLeader() && role.isr().size() < minIsr(partition, role);
   }
 
-  private static boolean isAtMinIsr(ThreadSafePartitionFacade partition) {
+  private static boolean isAtMinIsr(PartitionHandle partition) {
     PartitionRole role = partition.role();
     return role.isLeader() && role.isr().size() == minIsr(partition, role);
   }
 
-  private static int minIsr(ThreadSafePartitionFacade partition, PartitionRole role) {
+  private static int minIsr(PartitionHandle partition, PartitionRole role) {
     return role.effectiveMinIsr(partition.config().minInsyncReplicas());
   }
 }

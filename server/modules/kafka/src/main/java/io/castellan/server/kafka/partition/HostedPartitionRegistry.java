@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * ReplicaManager} modifies it.
  */
 public final class HostedPartitionRegistry {
-  private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, ThreadSafePartitionFacade>>
-      topics = new ConcurrentHashMap<>();
+  private final ConcurrentHashMap<String, ConcurrentHashMap<Integer, PartitionHandle>> topics =
+      new ConcurrentHashMap<>();
   private final ConcurrentHashMap<Uuid, String> topicNames = new ConcurrentHashMap<>();
 
   /** The inverse of {@link #topicNames}. A name has several IDs while its topic is re-created. */
@@ -58,13 +58,13 @@ public final class HostedPartitionRegistry {
   }
 
   /** Returns a hosted partition, or null if this broker does not host it. */
-  public @Nullable ThreadSafePartitionFacade find(String topic, int partition) {
-    ConcurrentHashMap<Integer, ThreadSafePartitionFacade> partitions = topics.get(topic);
+  public @Nullable PartitionHandle find(String topic, int partition) {
+    ConcurrentHashMap<Integer, PartitionHandle> partitions = topics.get(topic);
     return partitions == null ? null : partitions.get(partition);
   }
 
   /** Returns a hosted partition, or null if this broker does not host it. */
-  public @Nullable ThreadSafePartitionFacade find(TopicPartition topicPartition) {
+  public @Nullable PartitionHandle find(TopicPartition topicPartition) {
     return find(topicPartition.topic(), topicPartition.partition());
   }
 
@@ -77,22 +77,22 @@ public final class HostedPartitionRegistry {
   }
 
   /** Returns the hosted partitions of a topic in no particular order. */
-  public Collection<ThreadSafePartitionFacade> ofTopic(String topic) {
-    ConcurrentHashMap<Integer, ThreadSafePartitionFacade> partitions = topics.get(topic);
+  public Collection<PartitionHandle> ofTopic(String topic) {
+    ConcurrentHashMap<Integer, PartitionHandle> partitions = topics.get(topic);
     return partitions == null ? List.of() : partitions.values();
   }
 
   /** Returns all hosted partitions in no particular order. */
-  public Stream<ThreadSafePartitionFacade> all() {
+  public Stream<PartitionHandle> all() {
     return topics.values().stream().flatMap(partitions -> partitions.values().stream());
   }
 
-  void put(ThreadSafePartitionFacade partition, Uuid topicId) {
+  void put(PartitionHandle partition, Uuid topicId) {
     TopicPartition key = partition.topicPartition();
     topics.compute(
         key.topic(),
         (topic, existing) -> {
-          ConcurrentHashMap<Integer, ThreadSafePartitionFacade> partitions =
+          ConcurrentHashMap<Integer, PartitionHandle> partitions =
               existing == null ? new ConcurrentHashMap<>() : existing;
           topicStats.add(topic);
           partitions.put(key.partition(), partition);

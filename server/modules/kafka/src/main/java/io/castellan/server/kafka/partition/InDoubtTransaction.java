@@ -10,10 +10,7 @@ import io.castellan.server.kafka.log.producer.ActiveProducer;
  * @param sinceMs the time from which the producer's appends are rejected
  */
 public record InDoubtTransaction(
-    ThreadSafePartitionFacade partition,
-    ActiveProducer producer,
-    boolean mayHaveLostTail,
-    long sinceMs) {
+    PartitionHandle partition, ActiveProducer producer, boolean mayHaveLostTail, long sinceMs) {
 
   /** Accepts the producer's appends again, because its coordinator will end the transaction. */
   public void release() {

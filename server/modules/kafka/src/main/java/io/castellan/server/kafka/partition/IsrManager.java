@@ -4,9 +4,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.replication.core.InitialLeaderPartitionState;
-import io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker;
 import io.castellan.server.kafka.replication.core.IsrChange;
-import io.castellan.server.lane.LaneSwitchingSerialExecutor;
+import io.castellan.server.kafka.replication.core.IsrTracker;
+import io.castellan.server.lane.MovableExecutor;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the ISR of a replicated partition on its leader. {@link IsrAndHighWatermarkTracker}
- * decides which changes to propose; this class submits them and retries until they are committed or
- * the controller sends new state. Owned by the partition's lane.
+ * Manages the ISR of a replicated partition on its leader. {@link IsrTracker} decides which changes
+ * to propose; this class submits them and retries until they are committed or the controller sends
+ * new state. Owned by the partition's lane.
  */
 final class IsrManager {
   private static final Logger log = LoggerFactory.getLogger(IsrManager.class);
@@ -26,9 +26,9 @@ final class IsrManager {
 
   private final TopicPartition topicPartition;
   private final int brokerId;
-  private final LaneSwitchingSerialExecutor executor;
-  private final ReplicationConfigAndServices context;
-  private final IsrAndHighWatermarkTracker tracker;
+  private final MovableExecutor executor;
+  private final ReplicationContext context;
+  private final IsrTracker tracker;
   private final Runnable onIsrUpdate;
   private Uuid topicId = Uuid.ZERO;
   private long expandBackoffUntilMs = Long.MIN_VALUE;
@@ -41,15 +41,14 @@ final class IsrManager {
   IsrManager(
       TopicPartition topicPartition,
       int brokerId,
-      LaneSwitchingSerialExecutor executor,
-      ReplicationConfigAndServices context,
+      MovableExecutor executor,
+      ReplicationContext context,
       Runnable onIsrUpdate) {
     this.topicPartition = topicPartition;
     this.brokerId = brokerId;
     this.executor = executor;
     this.context = context;
-    this.tracker =
-        new IsrAndHighWatermarkTracker(brokerId, context.maxLagMs(), context.isrEligibility());
+    this.tracker = new IsrTracker(brokerId, context.maxLagMs(), context.isrEligibility());
     this.onIsrUpdate = onIsrUpdate;
   }
 
@@ -81,19 +80,18 @@ final class IsrManager {
     return tracker.partitionEpoch();
   }
 
-  /** Returns the new high watermark; see {@link IsrAndHighWatermarkTracker#highWatermark}. */
+  /** Returns the new high watermark; see {@link IsrTracker#highWatermark}. */
   long highWatermark(long current, long logEndOffset, int minInsyncReplicas) {
     return tracker.highWatermark(current, logEndOffset, minInsyncReplicas, nowMs());
   }
 
-  /** Returns the low watermark; see {@link IsrAndHighWatermarkTracker#lowWatermark}. */
+  /** Returns the low watermark; see {@link IsrTracker#lowWatermark}. */
   long lowWatermark(long logStartOffset) {
     return tracker.lowWatermark(logStartOffset);
   }
 
   /**
-   * Returns the highest log start offset in the ISR; see {@link
-   * IsrAndHighWatermarkTracker#maxIsrLogStartOffset}.
+   * Returns the highest log start offset in the ISR; see {@link IsrTracker#maxIsrLogStartOffset}.
    */
   long maxIsrLogStartOffset(long logStartOffset) {
     return tracker.maxIsrLogStartOffset(logStartOffset);

@@ -82,7 +82,7 @@ public final class LogDirStallDetector {
     lane.schedule(Math.max(1, timeoutMs / CHECKS_PER_TIMEOUT), this::check);
   }
 
-  private void check(LogDirLanesAndState storage) {
+  private void check(LogDirStorage storage) {
     boolean stalled = isBlocked(storage.lanes().checkpoints());
     for (StorageLane owner : storage.usedStorageLanes()) {
       boolean blocked = isBlocked(owner.lane());

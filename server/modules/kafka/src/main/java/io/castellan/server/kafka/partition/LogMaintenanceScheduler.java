@@ -166,7 +166,7 @@ public final class LogMaintenanceScheduler {
 
   private void forEachCheckpointWriter(Consumer<LogDirCheckpointWriter> work) {
     for (LogDirectory directory : logManager.directories().online()) {
-      LogDirLanesAndState storage = logManager.storageOf(directory);
+      LogDirStorage storage = logManager.storageOf(directory);
       if (!storage.isStalled()) {
         work.accept(storage.checkpoints());
       }

@@ -46,7 +46,7 @@ public final class LogManager implements AutoCloseable {
   private final ConcurrentSummaryMetric flushMicros = new ConcurrentSummaryMetric();
   private final Lane timerLane;
   private final Clock clock;
-  private final Map<LogDirectory, LogDirLanesAndState> storages = new LinkedHashMap<>();
+  private final Map<LogDirectory, LogDirStorage> storages = new LinkedHashMap<>();
   private final StorageLaneAssigner assigner;
   private final DeletedLogCheckpointTracker deletedLogs = new DeletedLogCheckpointTracker();
   private final Set<LogDirectory> uncleanDirectories = ConcurrentHashMap.newKeySet();
@@ -73,7 +73,7 @@ public final class LogManager implements AutoCloseable {
     for (LogDirectory directory : online) {
       storages.put(
           directory,
-          new LogDirLanesAndState(
+          new LogDirStorage(
               this, directory, laneFactory.apply(directory), maxOpenSegments / online.size()));
     }
     this.assigner = new StorageLaneAssigner(directories, storages.values());
@@ -99,12 +99,12 @@ public final class LogManager implements AutoCloseable {
     return assigner;
   }
 
-  Collection<LogDirLanesAndState> directoryStorages() {
+  Collection<LogDirStorage> directoryStorages() {
     return storages.values();
   }
 
   /** Returns the storage of a directory that was online when the logs were loaded. */
-  LogDirLanesAndState storageOf(LogDirectory directory) {
+  LogDirStorage storageOf(LogDirectory directory) {
     return Objects.requireNonNull(storages.get(directory), "The log directory has no lanes");
   }
 
@@ -175,9 +175,7 @@ public final class LogManager implements AutoCloseable {
       logTopicId = readTopicId(partition, topicId);
       if (logTopicId == null) {
         logTopicId = topicId;
-        partition
-            .topicIdState()
-            .setPendingWrite(new PendingPartitionMetadataFileWrite(directory, topicId));
+        partition.topicIdState().setPendingWrite(new PendingTopicIdWrite(directory, topicId));
         storageOf(hosted.directory())
             .lanes()
             .deferredWrites()

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.LaneSwitchingSerialExecutor;
+import io.castellan.server.lane.MovableExecutor;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
@@ -52,9 +52,9 @@ public final class Partition {
   private final TopicPartition topicPartition;
   private final int brokerId;
   private final PartitionLaneAssignment placement;
-  private final LaneSwitchingSerialExecutor executor;
+  private final MovableExecutor executor;
   private final LogManager logManager;
-  private final ReplicationConfigAndServices context;
+  private final ReplicationContext context;
   private final BrokerTopicStats topicStats;
   private final PendingLogAppends staged = new PendingLogAppends();
   private volatile PartitionLog partitionLog;
@@ -65,7 +65,7 @@ public final class Partition {
   private final InDoubtGuard inDoubt;
   private final DelayedFetchQueue delayedFetches = new DelayedFetchQueue();
   private final DelayedDeleteRecords delayedDeleteRecords = new DelayedDeleteRecords(this);
-  private final ThreadSafePartitionFacade handle;
+  private final PartitionHandle handle;
 
   private volatile PartitionRole role = PartitionRole.UNASSIGNED;
   private volatile TopicConfig config;
@@ -112,7 +112,7 @@ public final class Partition {
       LogManager logManager,
       LogDirectory directory,
       PartitionLog partitionLog,
-      ReplicationConfigAndServices context,
+      ReplicationContext context,
       HostedPartitionRegistry registry,
       Runnable reportToController) {
     this.topicPartition = partitionLog.topicPartition();
@@ -129,7 +129,7 @@ public final class Partition {
     this.topicStats = registry.topicStats();
     this.inDoubt = new InDoubtGuard(this, registry, partitionLog.lostTailOffset());
     this.delayedProduces = new DelayedProduceQueue(executor);
-    this.handle = new ThreadSafePartitionFacade(this);
+    this.handle = new PartitionHandle(this);
   }
 
   public TopicPartition topicPartition() {
@@ -145,7 +145,7 @@ public final class Partition {
   }
 
   /** Returns the executor that runs tasks on the partition's lane. Thread-safe. */
-  public LaneSwitchingSerialExecutor executor() {
+  public MovableExecutor executor() {
     return executor;
   }
 
@@ -161,7 +161,7 @@ public final class Partition {
     return placement.owner();
   }
 
-  ThreadSafePartitionFacade handle() {
+  PartitionHandle handle() {
     return handle;
   }
 
@@ -363,7 +363,7 @@ public final class Partition {
       FollowerPartitionReplicator started =
           new FollowerPartitionReplicator(this, partitionState, context);
       replicator = started;
-      context.fetchers().addPartition(new ReplicaFetcherPartitionHandle(this, started));
+      context.fetchers().addPartition(new FollowerHandle(this, started));
     }
   }
 

@@ -1,13 +1,13 @@
 package io.castellan.server.kafka.partition;
 
-import io.castellan.server.lane.LaneSwitchingSerialExecutor;
+import io.castellan.server.lane.MovableExecutor;
 
 /**
  * The storage lane that owns a partition, and the executor that runs the partition's tasks on it.
  * The lane changes only when the log moves to another log directory. Thread-safe.
  */
 final class PartitionLaneAssignment {
-  private final LaneSwitchingSerialExecutor executor;
+  private final MovableExecutor executor;
   private volatile StorageLane owner;
 
   /**
@@ -24,20 +24,18 @@ final class PartitionLaneAssignment {
   PartitionLaneAssignment(StorageLane owner, boolean movable) {
     this.owner = owner;
     this.executor =
-        movable
-            ? LaneSwitchingSerialExecutor.startingOn(owner.lane())
-            : LaneSwitchingSerialExecutor.fixedTo(owner.lane());
+        movable ? MovableExecutor.startingOn(owner.lane()) : MovableExecutor.fixedTo(owner.lane());
   }
 
   StorageLane owner() {
     return owner;
   }
 
-  LaneSwitchingSerialExecutor executor() {
+  MovableExecutor executor() {
     return executor;
   }
 
-  /** Passes the partition to another lane; see {@link LaneSwitchingSerialExecutor#transferTo}. */
+  /** Passes the partition to another lane; see {@link MovableExecutor#transferTo}. */
   void transferTo(StorageLane next, Runnable first) {
     owner = next;
     executor.transferTo(next.lane(), first);

@@ -11,15 +11,15 @@ public interface ReplicaFetcherService {
   boolean truncateOnFetch();
 
   /**
-   * Starts fetching for a partition, until {@link ReplicaFetcherPartitionHandle#isCurrent} turns
-   * false because its leader or leader epoch changed or it was stopped.
+   * Starts fetching for a partition, until {@link FollowerHandle#isCurrent} turns false because its
+   * leader or leader epoch changed or it was stopped.
    */
-  void addPartition(ReplicaFetcherPartitionHandle follower);
+  void addPartition(FollowerHandle follower);
 
   /**
    * Notifies the replica fetchers that a partition has stopped following the given leader or has a
-   * new leader epoch. {@link ReplicaFetcherPartitionHandle#isCurrent} now returns false for the
-   * partition's old handle.
+   * new leader epoch. {@link FollowerHandle#isCurrent} now returns false for the partition's old
+   * handle.
    */
   void onPartitionRemoved(TopicPartition partition, int leader);
 

@@ -95,7 +95,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private final HostedPartitionRegistry registry;
   private final Listener listener;
   private final Runnable requestLeaderAndIsr;
-  private final ReplicationConfigAndServices replicationContext;
+  private final ReplicationContext replicationContext;
   private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
   private final DeletedLogCheckpointTracker deletedLogs;
   private final AtomicBoolean reportScheduled = new AtomicBoolean();
@@ -105,7 +105,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       Config managerConfig,
       LogManager logManager,
       HostedPartitionRegistry registry,
-      ReplicationConfigAndServices replicationContext,
+      ReplicationContext replicationContext,
       Listener listener,
       Runnable requestLeaderAndIsr) {
     this.managerConfig = managerConfig;
@@ -135,7 +135,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       Config managerConfig,
       LogManager logManager,
       HostedPartitionRegistry registry,
-      ReplicationConfigAndServices replicationContext,
+      ReplicationContext replicationContext,
       Listener listener,
       Runnable requestLeaderAndIsr) {
     ReplicaManager replicaManager =
@@ -289,7 +289,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       // be applied even if it looks unchanged.
       return false;
     }
-    ThreadSafePartitionFacade served = registry.find(partitionState.topicPartition());
+    PartitionHandle served = registry.find(partitionState.topicPartition());
     LogDirectory currentDirectory = directories.directoryOf(partitionState.topicPartition());
     return served != null
         && currentDirectory != null
@@ -591,7 +591,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   public void updateTopicConfig(String topic, Map<String, String> topicConfig) {
     TopicConfig config = managerConfig.topicConfig().apply(topic, topicConfig);
     String refusal = managerConfig.refusal().apply(topic, topicConfig);
-    for (ThreadSafePartitionFacade partition : registry.ofTopic(topic)) {
+    for (PartitionHandle partition : registry.ofTopic(topic)) {
       if (refusal == null) {
         partition.updateConfig(config);
       } else {

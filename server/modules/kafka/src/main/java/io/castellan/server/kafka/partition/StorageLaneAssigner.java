@@ -20,11 +20,11 @@ import org.jspecify.annotations.Nullable;
 final class StorageLaneAssigner {
   /** A log directory's partition count, and the storage lane that gets its next partition. */
   private static final class DirectoryLoad {
-    final LogDirLanesAndState storage;
+    final LogDirStorage storage;
     int partitions;
     int nextLane;
 
-    DirectoryLoad(LogDirLanesAndState storage) {
+    DirectoryLoad(LogDirStorage storage) {
       this.storage = storage;
     }
   }
@@ -37,7 +37,7 @@ final class StorageLaneAssigner {
   private final Comparator<DirectoryLoad> bestFirst;
 
   /** Creates an assigner and places the partitions that are on disk. */
-  StorageLaneAssigner(LogDirectories directories, Collection<LogDirLanesAndState> storages) {
+  StorageLaneAssigner(LogDirectories directories, Collection<LogDirStorage> storages) {
     this.directories = directories;
     this.bestFirst =
         Comparator.comparing(

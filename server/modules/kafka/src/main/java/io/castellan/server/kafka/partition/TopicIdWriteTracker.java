@@ -15,7 +15,7 @@ final class TopicIdWriteTracker {
   private static final Logger log = LoggerFactory.getLogger(TopicIdWriteTracker.class);
 
   private volatile @Nullable Uuid id;
-  private final AtomicReference<@Nullable PendingPartitionMetadataFileWrite> pendingWrite =
+  private final AtomicReference<@Nullable PendingTopicIdWrite> pendingWrite =
       new AtomicReference<>();
 
   /** Returns the topic id, or null if it is unknown. */
@@ -28,7 +28,7 @@ final class TopicIdWriteTracker {
   }
 
   /** Registers a write of {@code partition.metadata} that must complete before the first append. */
-  void setPendingWrite(PendingPartitionMetadataFileWrite pending) {
+  void setPendingWrite(PendingTopicIdWrite pending) {
     pendingWrite.set(pending);
   }
 
@@ -46,7 +46,7 @@ final class TopicIdWriteTracker {
    * @throws StorageException if the write fails
    */
   void awaitPersisted() {
-    PendingPartitionMetadataFileWrite pending = pendingWrite.get();
+    PendingTopicIdWrite pending = pendingWrite.get();
     if (pending != null) {
       pending.write();
       pendingWrite.compareAndSet(pending, null);
@@ -58,7 +58,7 @@ final class TopicIdWriteTracker {
    * started. Call this before the log is deleted or moved.
    */
   void cancelPendingWrite() {
-    PendingPartitionMetadataFileWrite pending = pendingWrite.get();
+    PendingTopicIdWrite pending = pendingWrite.get();
     if (pending != null) {
       try {
         pending.cancelAndAwait();

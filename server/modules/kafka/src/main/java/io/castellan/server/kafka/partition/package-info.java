@@ -1,6 +1,6 @@
 /**
  * The partitions that this broker hosts. Each is owned by a storage lane. Event loops access it
- * through its {@code ThreadSafePartitionFacade} and a published snapshot of its log.
+ * through its {@code PartitionHandle} and a published snapshot of its log.
  *
  * <p>An event loop serves reads itself, from the current snapshot. Only delayed fetches and changes
  * to the log go to the lane.

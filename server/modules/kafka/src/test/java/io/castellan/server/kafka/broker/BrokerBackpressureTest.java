@@ -12,8 +12,8 @@ import io.castellan.kafka.protocol.net.UnfinishedFrames;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.network.ConnectionQuotas;
-import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.network.ProduceMemoryLimiter;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
@@ -46,10 +46,8 @@ class BrokerBackpressureTest {
     try (TestBrokerWithoutZooKeeper broker =
             new TestBrokerWithoutZooKeeper(
                 dir,
-                SharedKafkaListenerState.of(
-                    limits,
-                    QueuedProduceRequestLimiter.unbounded(),
-                    UnfinishedFrames.unbounded()));
+                ListenerContext.of(
+                    limits, ProduceMemoryLimiter.unbounded(), UnfinishedFrames.unbounded()));
         RawKafkaClient first = new RawKafkaClient(broker.address());
         RawKafkaClient second = new RawKafkaClient(broker.address())) {
       requestApiVersions(first);
@@ -73,9 +71,9 @@ class BrokerBackpressureTest {
     try (TestBrokerWithoutZooKeeper broker =
         new TestBrokerWithoutZooKeeper(
             dir,
-            SharedKafkaListenerState.of(
+            ListenerContext.of(
                 ConnectionQuotas.none(),
-                new QueuedProduceRequestLimiter(1, 1),
+                new ProduceMemoryLimiter(1, 1),
                 UnfinishedFrames.unbounded()))) {
       broker.createTopic("t", 1, Map.of());
       List<RawKafkaClient> producers = new ArrayList<>();
@@ -108,11 +106,9 @@ class BrokerBackpressureTest {
 
   @Test
   void produceWaitingForReplicasDoesNotBlockOtherClients() throws Exception {
-    SharedKafkaListenerState listenerContext =
-        SharedKafkaListenerState.of(
-            ConnectionQuotas.none(),
-            new QueuedProduceRequestLimiter(1, 1),
-            UnfinishedFrames.unbounded());
+    ListenerContext listenerContext =
+        ListenerContext.of(
+            ConnectionQuotas.none(), new ProduceMemoryLimiter(1, 1), UnfinishedFrames.unbounded());
     try (TestBrokerWithoutZooKeeper broker = new TestBrokerWithoutZooKeeper(dir, listenerContext)) {
       broker.createTopic("t", 1, Map.of());
       broker.createTopic("slow", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, 9), Map.of());

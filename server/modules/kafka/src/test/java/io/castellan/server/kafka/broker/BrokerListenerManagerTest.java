@@ -8,7 +8,7 @@ import io.castellan.server.auth.DelegationTokenLookup;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaListener;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityFactory;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.security.runtime.ScramCredentialLookup;
@@ -72,6 +72,6 @@ class BrokerListenerManagerTest {
             new KafkaApiHandlerRegistry(),
             codecs,
             new ListenerSecurityManager(config, securityFactory, codecs),
-            SharedKafkaListenerState.unlimited()));
+            ListenerContext.unlimited()));
   }
 }

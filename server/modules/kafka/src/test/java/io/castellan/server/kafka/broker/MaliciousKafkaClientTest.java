@@ -7,10 +7,10 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.net.UnfinishedFrames;
-import io.castellan.server.kafka.network.BatchedPartialFrameCounter;
 import io.castellan.server.kafka.network.ConnectionQuotas;
-import io.castellan.server.kafka.network.QueuedProduceRequestLimiter;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.network.PartialFrameCounter;
+import io.castellan.server.kafka.network.ProduceMemoryLimiter;
 import io.netty.buffer.PooledByteBufAllocator;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -146,10 +146,9 @@ class MaliciousKafkaClientTest {
 
   @Test
   void totalMemoryOfLargeIncompleteFramesIsBounded() throws Exception {
-    UnfinishedFrames unfinished = BatchedPartialFrameCounter.newLimit(64 << 20);
-    SharedKafkaListenerState listenerContext =
-        SharedKafkaListenerState.of(
-            ConnectionQuotas.none(), QueuedProduceRequestLimiter.unbounded(), unfinished);
+    UnfinishedFrames unfinished = PartialFrameCounter.newLimit(64 << 20);
+    ListenerContext listenerContext =
+        ListenerContext.of(ConnectionQuotas.none(), ProduceMemoryLimiter.unbounded(), unfinished);
     long before = usedDirectBytes();
     List<Socket> sockets = new ArrayList<>();
     try (TestBrokerWithoutZooKeeper bounded =

@@ -11,7 +11,7 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.DataInputStream;
@@ -138,7 +138,7 @@ class SlowKafkaClientTest {
   @Test
   void idleTimeoutClosesIdleConnectionButNotDelayedFetch() throws Exception {
     broker.close();
-    broker = new TestBrokerWithoutZooKeeper(dir, SharedKafkaListenerState.unlimited(), 1_000);
+    broker = new TestBrokerWithoutZooKeeper(dir, ListenerContext.unlimited(), 1_000);
     broker.createTopic("empty", 1, Map.of());
     try (Socket idle = new Socket();
         RawKafkaClient waiting = new RawKafkaClient(broker.address())) {
@@ -161,7 +161,7 @@ class SlowKafkaClientTest {
   void slowReaderIsNotClosedAsIdle() throws Exception {
     fill();
     broker.close();
-    broker = new TestBrokerWithoutZooKeeper(dir, SharedKafkaListenerState.unlimited(), 1_000);
+    broker = new TestBrokerWithoutZooKeeper(dir, ListenerContext.unlimited(), 1_000);
     broker.createTopic("t", 1, Map.of("max.message.bytes", "2000000"));
     try (RawKafkaClient client = new RawKafkaClient(broker.address());
         Socket slow = new Socket()) {

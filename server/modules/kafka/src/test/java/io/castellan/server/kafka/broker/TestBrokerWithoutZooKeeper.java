@@ -22,7 +22,7 @@ import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.coordinator.CoordinatorShardLoader;
-import io.castellan.server.kafka.coordinator.PartitionBackedCoordinatorLog;
+import io.castellan.server.kafka.coordinator.LocalCoordinatorLog;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.admin.DeleteRecordsHandler;
 import io.castellan.server.kafka.handler.admin.DescribeLogDirsHandler;
@@ -44,24 +44,24 @@ import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
 import io.castellan.server.kafka.partition.InDoubtTransaction;
 import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.TestReplicaManagerFactory;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnCoordinatorOptions;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.kafka.txn.rpc.TxnMarkerAppender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -104,10 +104,10 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
   volatile boolean advertisesTopicIds = true;
 
   TestBrokerWithoutZooKeeper(Path dir) throws Exception {
-    this(dir, SharedKafkaListenerState.unlimited());
+    this(dir, ListenerContext.unlimited());
   }
 
-  TestBrokerWithoutZooKeeper(Path dir, SharedKafkaListenerState listenerContext) throws Exception {
+  TestBrokerWithoutZooKeeper(Path dir, ListenerContext listenerContext) throws Exception {
     this(dir, listenerContext, 0);
   }
 
@@ -116,7 +116,7 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
    *
    * @param maxIdleMs the value of {@code connections.max.idle.ms}
    */
-  TestBrokerWithoutZooKeeper(Path dir, SharedKafkaListenerState listenerContext, long maxIdleMs)
+  TestBrokerWithoutZooKeeper(Path dir, ListenerContext listenerContext, long maxIdleMs)
       throws Exception {
     directories = LogDirectories.open(List.of(dir));
     transport = NettyTransport.open("test-kafka", 2);
@@ -202,7 +202,7 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
 
   private CoordinatorRouter<TransactionCoordinatorShard> noTransactions(LaneGroup lanes) {
     CoordinatorLog log =
-        new PartitionBackedCoordinatorLog(
+        new LocalCoordinatorLog(
             TransactionStateTopic.NAME,
             replicaManager.registry(),
             PartitionAppendRequest.ACKS_ALL,
@@ -313,7 +313,7 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
   }
 
   /** Returns a partition that this broker leads. */
-  ThreadSafePartitionFacade partition(String topic, int partition) {
+  PartitionHandle partition(String topic, int partition) {
     return Objects.requireNonNull(replicaManager.registry().find(topic, partition));
   }
 
@@ -344,17 +344,12 @@ final class TestBrokerWithoutZooKeeper implements AutoCloseable {
   private static final class UnavailableTxnCoordinator implements TxnPartitionVerifier {
     @Override
     public void verify(
-        TransactionalProducerIdentity producer,
-        TopicPartition partition,
-        Consumer<ErrorCode> responder) {
+        TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> responder) {
       responder.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
 
     @Override
-    public void add(
-        TransactionalProducerIdentity producer,
-        TopicPartition partition,
-        Consumer<ErrorCode> responder) {
+    public void add(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> responder) {
       responder.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
     }
   }

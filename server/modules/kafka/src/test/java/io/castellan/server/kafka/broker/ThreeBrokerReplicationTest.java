@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
-import io.castellan.server.kafka.metrics.BrokerPrometheusAddressParser;
+import io.castellan.server.kafka.metrics.PrometheusAddress;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -220,11 +220,11 @@ class ThreeBrokerReplicationTest {
   void reportsGroupLagForPartitionsLedByOtherBrokers() throws Exception {
     int metricsPort = FreePorts.free();
     cluster.stop(0);
-    System.setProperty(BrokerPrometheusAddressParser.PORT_PROPERTY, String.valueOf(metricsPort));
+    System.setProperty(PrometheusAddress.PORT_PROPERTY, String.valueOf(metricsPort));
     try {
       cluster.start(0);
     } finally {
-      System.clearProperty(BrokerPrometheusAddressParser.PORT_PROPERTY);
+      System.clearProperty(PrometheusAddress.PORT_PROPERTY);
     }
     Map<Integer, List<Integer>> replicas = Map.of(0, List.of(0), 1, List.of(1), 2, List.of(2));
     Map<TopicPartition, OffsetAndMetadata> read = new HashMap<>();

@@ -149,11 +149,7 @@ class CoordinatorLeadershipListenerTest {
     }
 
     @Override
-    public void onLoaded(
-        int leaderEpoch,
-        KeysWrittenByOpenTransactions pending,
-        long nowMs,
-        CoordinatorResult out) {}
+    public void onLoaded(int leaderEpoch, OpenTxnKeys pending, long nowMs, CoordinatorResult out) {}
 
     @Override
     public void onTransactionCommitted(long nowMs) {}

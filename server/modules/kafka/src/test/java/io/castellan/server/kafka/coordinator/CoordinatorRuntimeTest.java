@@ -90,8 +90,7 @@ class CoordinatorRuntimeTest {
     }
 
     @Override
-    public void onLoaded(
-        int leaderEpoch, KeysWrittenByOpenTransactions pending, long nowMs, CoordinatorResult out) {
+    public void onLoaded(int leaderEpoch, OpenTxnKeys pending, long nowMs, CoordinatorResult out) {
       if (events.contains("a=contradiction")) {
         throw new IllegalStateException("inconsistent state for key a");
       }

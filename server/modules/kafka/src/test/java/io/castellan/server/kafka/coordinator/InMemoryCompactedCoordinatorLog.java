@@ -151,7 +151,7 @@ public final class InMemoryCompactedCoordinatorLog implements CoordinatorLog {
   /** Loads the log into an empty shard. */
   public void load(CoordinatorShard shard) {
     CoordinatorLoader loader =
-        new CoordinatorLoader(new LenientCoordinatorRecordReplayer("", 0, shard, new LongAdder()));
+        new CoordinatorLoader(new LenientReplayer("", 0, shard, new LongAdder()));
     read(0, loader);
     shard.onLoaded(0, loader.openTransactions(), 1, new CoordinatorResult());
   }

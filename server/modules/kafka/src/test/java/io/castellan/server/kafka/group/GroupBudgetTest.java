@@ -11,7 +11,7 @@ import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupRequest;
 import io.castellan.server.kafka.group.classic.ClassicJoinGroupResult;
@@ -151,7 +151,7 @@ class GroupBudgetTest {
             Map.of(),
             GroupMetricsListener.NOOP,
             () -> ErrorCode.NONE,
-            new JoinGroupMetadataMemoryLimiter(Long.MAX_VALUE, bytes -> 0),
+            new JoinMetadataLimiter(Long.MAX_VALUE, bytes -> 0),
             into.scope(),
             LoadGuard.NONE);
     for (CoordinatorRecord record : log) {
@@ -163,7 +163,7 @@ class GroupBudgetTest {
 
   private GroupCoordinatorShard load(StateBudget into) {
     GroupCoordinatorShard fresh = replay(into);
-    fresh.onLoaded(0, KeysWrittenByOpenTransactions.NONE, 0, new CoordinatorResult());
+    fresh.onLoaded(0, OpenTxnKeys.NONE, 0, new CoordinatorResult());
     return fresh;
   }
 

@@ -23,8 +23,8 @@ import io.castellan.server.kafka.network.KafkaConnectionAuthenticator;
 import io.castellan.server.kafka.network.KafkaConnectionIdentity;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
+import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.network.SharedKafkaListenerState;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
@@ -174,11 +174,11 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 50000),
             Principal.ANONYMOUS);
-    SharedKafkaListenerState unlimited = SharedKafkaListenerState.unlimited();
+    ListenerContext unlimited = ListenerContext.unlimited();
     return new RequestContext(
         header,
         new KafkaConnectionAuthenticator(caller, null, Clock.SYSTEM),
-        new SharedKafkaListenerState(
+        new ListenerContext(
             unlimited.connectionQuotas(),
             unlimited.produceLimiter(),
             unlimited.partialFrames(),

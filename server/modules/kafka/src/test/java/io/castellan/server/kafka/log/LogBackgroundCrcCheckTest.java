@@ -117,20 +117,19 @@ class LogBackgroundCrcCheckTest {
   @Test
   void readsVersion0FormatOfActiveSegmentRecoveryCheckpointFile() throws Exception {
     Files.write(
-        root.resolve(ActiveSegmentRecoveryCheckpoint.FILE),
+        root.resolve(RecoveryMark.FILE),
         HexFormat.of()
             .parseHex(
                 "4cac65b800000004626f6f74000000000000002a000000010000000300000000000000"
                     + "000000000100000000000000070002ffffffff00000000000003e8ffffffffffffffff"
                     + "010000000400000000000000290000000100000000000003e8"));
-    ActiveSegmentRecoveryCheckpoint mark =
-        requireNonNull(ActiveSegmentRecoveryCheckpoint.read(root, "boot"));
+    RecoveryMark mark = requireNonNull(RecoveryMark.read(root, "boot"));
     assertEquals(42, mark.offset());
     assertEquals(List.of(new LeaderEpochFileCache.Entry(3, 0)), mark.epochs());
     assertEquals(
         List.of(new ProducerStateEntry.BatchMetadata(4, 41, 1, 1000)),
         mark.producers().get(0).batches());
-    assertNull(ActiveSegmentRecoveryCheckpoint.read(root, "another boot"));
+    assertNull(RecoveryMark.read(root, "another boot"));
   }
 
   /**

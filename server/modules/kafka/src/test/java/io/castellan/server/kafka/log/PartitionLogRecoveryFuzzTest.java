@@ -61,10 +61,9 @@ class PartitionLogRecoveryFuzzTest implements FuzzTarget {
       test.log.maybeWriteRecoveryMark(0);
       test.append(PartitionLogFixture.producerBatch(9, 0, 0, true, "open transaction"), 2);
       logEndOffset = test.log.logEndOffset();
-      byte[] mark =
-          Files.readAllBytes(test.directory.resolve(ActiveSegmentRecoveryCheckpoint.FILE));
+      byte[] mark = Files.readAllBytes(test.directory.resolve(RecoveryMark.FILE));
       test.log.close();
-      Files.write(test.directory.resolve(ActiveSegmentRecoveryCheckpoint.FILE), mark);
+      Files.write(test.directory.resolve(RecoveryMark.FILE), mark);
       PartitionMetadataFile.write(test.directory, new Uuid(1, 2));
       new OffsetCheckpointFile(test.directory.resolve(CHECKPOINT_FILE))
           .write(Map.of(PartitionLogFixture.PARTITION, 6L));
@@ -148,9 +147,7 @@ class PartitionLogRecoveryFuzzTest implements FuzzTarget {
       FuzzedBatchCrcFixer.fixCrcs(Unpooled.wrappedBuffer(content), false);
     }
     int crcPosition =
-        name.endsWith(".snapshot")
-            ? 2
-            : name.equals(ActiveSegmentRecoveryCheckpoint.FILE) ? 0 : content.length;
+        name.endsWith(".snapshot") ? 2 : name.equals(RecoveryMark.FILE) ? 0 : content.length;
     if (crcPosition + Integer.BYTES <= content.length) {
       CRC32C crc = new CRC32C();
       crc.update(

@@ -267,7 +267,7 @@ class PartitionLogRecoveryTest {
       test.appendValues(PartitionLogFixture.NOW, "a");
       assertTrue(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(PartitionLogFixture.NOW, "b");
-      Files.createDirectory(test.directory.resolve(ActiveSegmentRecoveryCheckpoint.FILE + ".tmp"));
+      Files.createDirectory(test.directory.resolve(RecoveryMark.FILE + ".tmp"));
       assertFalse(test.log.maybeWriteRecoveryMark(0));
       test.appendValues(PartitionLogFixture.NOW, "c");
       // Corrupt a batch before the checkpointed offset at which recovery starts. Recovery would
@@ -301,7 +301,7 @@ class PartitionLogRecoveryTest {
       test.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a"), 3);
       test.append(PartitionLogFixture.producerBatch(7, 0, 0, false, "lost"), 3);
       test.log.maybeWriteRecoveryMark(0);
-      Path file = test.directory.resolve(ActiveSegmentRecoveryCheckpoint.FILE);
+      Path file = test.directory.resolve(RecoveryMark.FILE);
       byte[] mark = Files.readAllBytes(file);
       test.log.truncateTo(1, PartitionLogFixture.NOW);
       assertFalse(Files.exists(file));

@@ -59,7 +59,7 @@ class IdleConnectionTimerTest {
                 new KafkaConnectionAuthenticator(identity, null, Clock.SYSTEM),
                 backpressure,
                 connection.eventLoop(),
-                SharedKafkaListenerState.unlimited()));
+                ListenerContext.unlimited()));
   }
 
   @AfterEach

@@ -46,7 +46,7 @@ class KafkaConnectionTest {
   private final MockTicker time = Ticker.newMockTicker();
   private final EmbeddedChannel connection = EmbeddedChannel.builder().ticker(time).build();
   private final Codecs codecs = Codecs.interpreted();
-  private final ClientRequestStartupBarrier startupGate = new ClientRequestStartupBarrier();
+  private final StartupGate startupGate = new StartupGate();
   private final List<KafkaRequestResponder<JoinGroup.Response>> joins = new ArrayList<>();
   private final List<KafkaRequestResponder<SyncGroup.Response>> syncs = new ArrayList<>();
 
@@ -61,10 +61,10 @@ class KafkaConnectionTest {
             "PLAINTEXT",
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 1),
             Principal.ANONYMOUS);
-    SharedKafkaListenerState listenerContext =
-        new SharedKafkaListenerState(
+    ListenerContext listenerContext =
+        new ListenerContext(
             ConnectionQuotas.none(),
-            QueuedProduceRequestLimiter.unbounded(),
+            ProduceMemoryLimiter.unbounded(),
             UnfinishedFrames.unbounded(),
             new SocketServerMetrics(),
             new AdvertisedListenerChecker(),
@@ -125,7 +125,7 @@ class KafkaConnectionTest {
             "group", 10_000, 300_000, "member", null, "consumer", List.of(), null));
     sendSyncGroup();
     halfClose();
-    advanceTime(AbandonedRebalanceRequestTimer.GRACE_MS - 1);
+    advanceTime(AbandonedRebalanceTimer.GRACE_MS - 1);
     syncs.get(0).send(syncResponse(0));
     advanceTime(0);
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());

@@ -22,12 +22,12 @@ class LargeMessageMemoryLimiterTest {
   private static final long MIB = 1 << 20;
 
   private final LargeMessageMemoryLimiter limiter = new LargeMessageMemoryLimiter();
-  private final KafkaRequestResourceLimits limits =
-      KafkaRequestResourceLimits.of(
+  private final KafkaResourceLimits limits =
+      KafkaResourceLimits.of(
           Map.of(
-                  KafkaRequestResourceLimits.MAX_RESPONSE_BYTES_PROPERTY,
+                  KafkaResourceLimits.MAX_RESPONSE_BYTES_PROPERTY,
                   "4000000",
-                  KafkaRequestResourceLimits.MAX_HELD_BYTES_PROPERTY,
+                  KafkaResourceLimits.MAX_HELD_BYTES_PROPERTY,
                   "6000000")
               ::get,
           256 * MIB);
@@ -77,11 +77,10 @@ class LargeMessageMemoryLimiterTest {
   @Test
   void requestLimitsScaleWithHeapSizeUnlessOverridden() {
     assertEquals(262_144, limits.client().maxEntries());
-    assertEquals(
-        300_000, KafkaRequestResourceLimits.of(name -> null, 1024 * MIB).client().maxEntries());
-    KafkaRequestResourceLimits lowered =
-        KafkaRequestResourceLimits.of(
-            Map.of(KafkaRequestResourceLimits.MAX_ENTRIES_PROPERTY, "10")::get, 256 * MIB);
+    assertEquals(300_000, KafkaResourceLimits.of(name -> null, 1024 * MIB).client().maxEntries());
+    KafkaResourceLimits lowered =
+        KafkaResourceLimits.of(
+            Map.of(KafkaResourceLimits.MAX_ENTRIES_PROPERTY, "10")::get, 256 * MIB);
     assertEquals(10, lowered.forApi(ApiKey.METADATA).maxEntries());
     assertEquals(262_144, lowered.forApi(ApiKey.LEADER_AND_ISR).maxEntries());
     assertEquals(
@@ -89,14 +88,14 @@ class LargeMessageMemoryLimiterTest {
         assertThrows(
                 ConfigException.class,
                 () ->
-                    KafkaRequestResourceLimits.of(
-                        Map.of(KafkaRequestResourceLimits.MAX_ENTRIES_PROPERTY, "1k")::get, MIB))
+                    KafkaResourceLimits.of(
+                        Map.of(KafkaResourceLimits.MAX_ENTRIES_PROPERTY, "1k")::get, MIB))
             .getMessage());
   }
 
   @Test
   void smallHeapLimitsHowManyPartitionsOneRequestMayCreate() {
-    KafkaRequestResourceLimits small = KafkaRequestResourceLimits.of(name -> null, 128 * MIB);
+    KafkaResourceLimits small = KafkaResourceLimits.of(name -> null, 128 * MIB);
     assertEquals(8192, small.maxNewPartitions());
   }
 
@@ -115,7 +114,7 @@ class LargeMessageMemoryLimiterTest {
   }
 
   private static <R extends Record> boolean encodeError(Codec<R> codec) {
-    R response = OverLimitKafkaRequestRejector.errorResponse(codec, "why");
+    R response = RequestRejector.errorResponse(codec, "why");
     if (response != null) {
       ByteBuf bytes = Unpooled.buffer();
       codec.write(response, bytes);

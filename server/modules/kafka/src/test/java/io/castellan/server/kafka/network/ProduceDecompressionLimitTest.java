@@ -11,8 +11,8 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.nio.file.Path;
@@ -33,7 +33,7 @@ class ProduceDecompressionLimitTest {
   void onlyCompressedBatchesBeyondTheLimitGoToTheLaneThread() {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(List.of(root), Map.of())) {
       assertEquals(ErrorCode.NONE, broker.becomeLeader(ORDERS, 1));
-      ThreadSafePartitionFacade partition = broker.find(ORDERS);
+      PartitionHandle partition = broker.find(ORDERS);
       for (int i = 0; i < 50; i++) {
         awaitInlineAppend(partition, Compression.LZ4, 0);
         assertFalse(appendsInline(partition, Compression.LZ4, LIMIT_BYTES));
@@ -44,13 +44,13 @@ class ProduceDecompressionLimitTest {
 
   /** Retries, because an append runs inline only while the lane's own thread is idle. */
   private static void awaitInlineAppend(
-      ThreadSafePartitionFacade partition, Compression codec, int earlierBytes) {
+      PartitionHandle partition, Compression codec, int earlierBytes) {
     ReplicaManagerFixture.await(() -> appendsInline(partition, codec, earlierBytes));
   }
 
   /** Appends a small batch in a socket read that already had this many compressed bytes. */
   private static boolean appendsInline(
-      ThreadSafePartitionFacade partition, Compression codec, int earlierBytes) {
+      PartitionHandle partition, Compression codec, int earlierBytes) {
     ByteBuf records = Unpooled.buffer();
     new RecordBatchBuilder(records).compression(codec).append(1000, null, new byte[10]).finish();
     CompletableFuture<Thread> appender = new CompletableFuture<>();

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.lane.Lane;
-import io.castellan.server.lane.LaneSwitchingSerialExecutor;
 import io.castellan.server.lane.ManualClock;
+import io.castellan.server.lane.MovableExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -13,8 +13,7 @@ import org.junit.jupiter.api.Test;
 class DelayedProduceQueueTest {
   private final ManualClock clock = new ManualClock();
   private final Lane lane = new Lane("storage-test", 100, clock, (l, e) -> {});
-  private final DelayedProduceQueue queue =
-      new DelayedProduceQueue(LaneSwitchingSerialExecutor.fixedTo(lane));
+  private final DelayedProduceQueue queue = new DelayedProduceQueue(MovableExecutor.fixedTo(lane));
   private final List<String> results = new ArrayList<>();
 
   @Test

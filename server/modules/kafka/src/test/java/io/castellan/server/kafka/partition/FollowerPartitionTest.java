@@ -59,13 +59,13 @@ class FollowerPartitionTest {
    */
   @Test
   void followerDefersWritingPartitionMetadataFileUntilFirstRecordArrives() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     List<Runnable> diskTasks = Collections.synchronizedList(new ArrayList<>());
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(
             List.of(root), Map.of(), contextWith(followers), diskTasks::add)) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       Path log = root.resolve("orders-0");
       assertInstanceOf(NextReplicaFetcherStep.SendRequest.class, runStep(follower::resume));
       assertInstanceOf(
@@ -86,11 +86,11 @@ class FollowerPartitionTest {
 
   @Test
   void followerStaysOfflineOnceLeaderHasMovedRecordsToTieredStorage() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       runStep(follower::resume);
 
       assertInstanceOf(
@@ -104,7 +104,7 @@ class FollowerPartitionTest {
 
   @Test
   void followerReportsReplicationFailureUntilLeaderSendsValidRecords() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     MetricRegistry metrics = new MetricRegistry();
     String failedPartitions = "FailedPartitionsCount";
     try (NettyTransport transport = NettyTransport.open("test-io", 1);
@@ -114,7 +114,7 @@ class FollowerPartitionTest {
         ReplicaFetcherManager fetchers = fetchers(transport, leader -> {})) {
       fetchers.declareMetrics(metrics, broker.replicaManager.registry());
       assertEquals(ErrorCode.NONE, follow(broker));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       runStep(follower::resume);
       assertFalse(broker.find(ORDERS).hasReplicationFailed());
 
@@ -137,16 +137,16 @@ class FollowerPartitionTest {
    */
   @Test
   void notifiesFetcherWhenPartitionStopsFollowing() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers), Runnable::run)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
-      ReplicaFetcherPartitionHandle first = followers.take();
+      FollowerHandle first = followers.take();
       assertTrue(first.isCurrent());
       assertEquals(List.of(), abandonedLeaders);
 
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
-      ReplicaFetcherPartitionHandle second = followers.take();
+      FollowerHandle second = followers.take();
       assertFalse(first.isCurrent());
       assertTrue(second.isCurrent());
       assertEquals(List.of(LEADER), abandonedLeaders);
@@ -156,7 +156,7 @@ class FollowerPartitionTest {
       assertEquals(List.of(LEADER, LEADER), abandonedLeaders);
 
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 4));
-      ReplicaFetcherPartitionHandle last = followers.take();
+      FollowerHandle last = followers.take();
       ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 4, false));
       assertFalse(last.isCurrent());
       assertEquals(List.of(LEADER, LEADER, LEADER), abandonedLeaders);
@@ -170,7 +170,7 @@ class FollowerPartitionTest {
    */
   @Test
   void fetcherIgnoresPartitionAddedWithOlderLeaderEpoch() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     BlockingQueue<Integer> connectAttempts = new LinkedBlockingQueue<>();
     try (NettyTransport transport = NettyTransport.open("test-io", 1);
         ReplicaManagerFixture broker =
@@ -178,7 +178,7 @@ class FollowerPartitionTest {
         ReplicaFetcherManager fetchers = fetchers(transport, connectAttempts::add)) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1));
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2));
-      ReplicaFetcherPartitionHandle stale = followers.take();
+      FollowerHandle stale = followers.take();
       fetchers.addPartition(followers.take());
       fetchers.addPartition(stale);
       transport.eventLoops().submit(connectAttempts::clear).get();
@@ -197,11 +197,11 @@ class FollowerPartitionTest {
    */
   @Test
   void replicatesFromLeaderWhoseLogStartOffsetIsInsideBatch() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       assertFetchesFrom(2, runStep(callback -> follower.onOutOfRange(2, 3, callback)));
 
@@ -225,12 +225,12 @@ class FollowerPartitionTest {
    */
   @Test
   void crashAfterTruncationPreservesNewEpochStartOffset() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     Map<String, String> config = Map.of("segment.bytes", "200");
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers))) {
       assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 1, config));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 10, 1);
     }
@@ -239,7 +239,7 @@ class FollowerPartitionTest {
     ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(root), config, contextWith(followers));
     assertEquals(ErrorCode.NONE, applyLeaderAndIsr(broker, LEADER, 2, config));
-    ReplicaFetcherPartitionHandle follower = followers.take();
+    FollowerHandle follower = followers.take();
     assertFetchesFrom(10, runStep(follower::resume));
     assertFetchesFrom(
         5, runStep(callback -> follower.onDiverging(new LeaderEpochEndOffset(1, 5), callback)));
@@ -258,12 +258,12 @@ class FollowerPartitionTest {
 
   @Test
   void resumesFetchingOnceDiskHasSpace() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 1, 1);
       disk.setFreeSpace(10);
@@ -286,12 +286,12 @@ class FollowerPartitionTest {
    */
   @Test
   void backsOffInsteadOfBlockingFetcherOnFullDisk() throws Exception {
-    BlockingQueue<ReplicaFetcherPartitionHandle> followers = new LinkedBlockingQueue<>();
+    BlockingQueue<FollowerHandle> followers = new LinkedBlockingQueue<>();
     FaultyDisk disk = FaultyDisk.over(root);
     try (ReplicaManagerFixture broker =
         new ReplicaManagerFixture(List.of(disk.root()), Map.of(), contextWith(followers))) {
       assertEquals(ErrorCode.NONE, follow(broker));
-      ReplicaFetcherPartitionHandle follower = followers.take();
+      FollowerHandle follower = followers.take();
       assertFetchesFrom(0, runStep(follower::resume));
       replicate(follower, 0, 10, 1);
       disk.failWhen(
@@ -337,15 +337,13 @@ class FollowerPartitionTest {
   }
 
   /** Passes records of one leader epoch to the follower, one record per Fetch response. */
-  private static void replicate(
-      ReplicaFetcherPartitionHandle follower, long from, long until, int epoch) {
+  private static void replicate(FollowerHandle follower, long from, long until, int epoch) {
     for (long offset = from; offset < until; offset++) {
       assertFetchesFrom(offset + 1, send(follower, offset, epoch));
     }
   }
 
-  private static NextReplicaFetcherStep send(
-      ReplicaFetcherPartitionHandle follower, long offset, int epoch) {
+  private static NextReplicaFetcherStep send(FollowerHandle follower, long offset, int epoch) {
     ByteBuf records = Unpooled.buffer();
     new RecordBatchBuilder(records)
         .baseOffset(offset)
@@ -385,10 +383,9 @@ class FollowerPartitionTest {
     return ReplicaManagerFixture.await(next);
   }
 
-  private ReplicationConfigAndServices contextWith(
-      BlockingQueue<ReplicaFetcherPartitionHandle> followers) {
-    ReplicationConfigAndServices standalone = TestReplicaManagerFactory.STANDALONE;
-    return new ReplicationConfigAndServices(
+  private ReplicationContext contextWith(BlockingQueue<FollowerHandle> followers) {
+    ReplicationContext standalone = TestReplicaManagerFactory.STANDALONE;
+    return new ReplicationContext(
         standalone.maxLagMs(),
         standalone.isrEligibility(),
         standalone.isrChangeSubmitter(),
@@ -399,7 +396,7 @@ class FollowerPartitionTest {
           }
 
           @Override
-          public void addPartition(ReplicaFetcherPartitionHandle follower) {
+          public void addPartition(FollowerHandle follower) {
             followers.add(follower);
           }
 

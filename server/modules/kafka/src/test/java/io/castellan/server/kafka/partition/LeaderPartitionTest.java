@@ -49,7 +49,7 @@ class LeaderPartitionTest {
         new ReplicaManagerFixture(
             List.of(root),
             Map.of(),
-            new ReplicationConfigAndServices(
+            new ReplicationContext(
                 1,
                 (brokerId, brokerEpoch) -> true,
                 (partition, topicId, change, callback) ->
@@ -203,7 +203,7 @@ class LeaderPartitionTest {
             }
           }
         };
-    ThreadSafePartitionFacade partition = broker.find(ORDERS);
+    PartitionHandle partition = broker.find(ORDERS);
     broker.onLaneOf(ORDERS, () -> partition.parkFollower(parked, 1, partition.view()));
   }
 
@@ -286,7 +286,7 @@ class LeaderPartitionTest {
     broker.becomeLeader(ORDERS, 1, List.of(SELF, 8), List.of(SELF, 8));
     broker.send(ORDERS, ACKS_ALL, "one");
     broker.send(ORDERS, ACKS_ALL, "two");
-    ThreadSafePartitionFacade partition = broker.find(ORDERS);
+    PartitionHandle partition = broker.find(ORDERS);
     assertFalse(partition.isReadableOnAllIsr(0));
     fetch(8, 2);
     ReplicaManagerFixture.await(() -> partition.isReadableOnAllIsr(2));

@@ -44,7 +44,7 @@ class LogCleanerShutdownTest {
       for (int i = 0; i < 3; i++) {
         broker.assertAppends(PARTITION, "x".repeat(200));
       }
-      ThreadSafePartitionFacade partition = broker.find(PARTITION);
+      PartitionHandle partition = broker.find(PARTITION);
       partition.updateConfig(LogConfigFixtures.with(Map.of("cleanup.policy", "compact")));
       long limit = usedDirectBytes() + BUFFER_BYTES / 2;
       disk.hangWhen(cleanedFsync);

@@ -284,13 +284,13 @@ class LogDirFailureTest {
     try (ReplicaManagerFixture broker = new ReplicaManagerFixture(dirs, smallSegments);
         Lane maintenance = lane("upkeep")) {
       maintenance.start();
-      ThreadSafePartitionFacade healthy = null;
+      PartitionHandle healthy = null;
       for (TopicPartition partition : List.of(PARTITION, OTHER)) {
         broker.becomeLeader(partition, 1);
         for (int i = 0; i < 10; i++) {
           broker.assertAppends(partition, "x".repeat(100));
         }
-        ThreadSafePartitionFacade handle = broker.find(partition);
+        PartitionHandle handle = broker.find(partition);
         handle.updateConfig(
             LogConfigFixtures.with(Map.of("segment.bytes", "300", "cleanup.policy", "compact")));
         healthy = handle.logDirectory().endsWith(fullDirectory) ? healthy : handle;
@@ -311,7 +311,7 @@ class LogDirFailureTest {
         cleaner.update(
             new LogCleaner.Config(
                 1, 50, new LogCleanerBuffers.Limits(1 << 20, 0.9, 1 << 16), Double.MAX_VALUE));
-        ThreadSafePartitionFacade compacted = healthy;
+        PartitionHandle compacted = healthy;
         ReplicaManagerFixture.await(() -> compacted.view().sizeInBytes() < log.sizeInBytes());
       }
       disk.heal();
@@ -417,8 +417,8 @@ class LogDirFailureTest {
           broker.assertAppends(partition, "x".repeat(100));
         }
       }
-      ThreadSafePartitionFacade stalled = broker.find(PARTITION);
-      ThreadSafePartitionFacade healthy = broker.find(OTHER);
+      PartitionHandle stalled = broker.find(PARTITION);
+      PartitionHandle healthy = broker.find(OTHER);
       long bytes = healthy.view().sizeInBytes();
       Predicate<SimulatedFileOperation> fsync =
           SimulatedFileOperation.below(stalled.logDirectory())
@@ -480,9 +480,9 @@ class LogDirFailureTest {
         broker.onLaneOf(partition, () -> {});
       }
       // The logs are equally dirty, so the first cleaner thread takes the first one.
-      List<ThreadSafePartitionFacade> logs = broker.replicaManager.registry().all().toList();
-      ThreadSafePartitionFacade stalled = logs.get(0);
-      ThreadSafePartitionFacade healthy = logs.get(1);
+      List<PartitionHandle> logs = broker.replicaManager.registry().all().toList();
+      PartitionHandle stalled = logs.get(0);
+      PartitionHandle healthy = logs.get(1);
       try {
         disk.hangWhen(
             SimulatedFileOperation.below(stalled.logDirectory())

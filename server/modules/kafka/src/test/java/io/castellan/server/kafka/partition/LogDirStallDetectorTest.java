@@ -138,8 +138,7 @@ class LogDirStallDetectorTest {
    */
   private ReplicaStateChangeApplier applierWithStalledCheckpoints() {
     ReplicaStateChangeApplier applier =
-        StalledDiskControllerRequestGuard.wrap(
-            new NeverCompletingApplier(), broker.replicaManager, detector);
+        StalledDiskGuard.wrap(new NeverCompletingApplier(), broker.replicaManager, detector);
     disk.hangWhen(CHECKPOINT_WRITE);
     disk.clearOperations();
     broker.logManager.refreshCheckpoints(owner.directory());

@@ -47,7 +47,7 @@ class PartitionToLaneAssignmentTest {
           for (int index = 0; index < 32; index += 4) {
             TopicPartition partition = new TopicPartition(topic, index);
             assertEquals(ErrorCode.NONE, broker.becomeLeader(partition, epoch));
-            ThreadSafePartitionFacade hosted = broker.find(partition);
+            PartitionHandle hosted = broker.find(partition);
             counts.merge(hosted.lane(), 1, Integer::sum);
             assertEquals(
                 hosted.logDirectory(),

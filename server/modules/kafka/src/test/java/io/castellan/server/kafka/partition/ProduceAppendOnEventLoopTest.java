@@ -69,7 +69,7 @@ class ProduceAppendOnEventLoopTest {
     return records;
   }
 
-  private static boolean runsOnCallingThread(ThreadSafePartitionFacade partition, ByteBuf records) {
+  private static boolean runsOnCallingThread(PartitionHandle partition, ByteBuf records) {
     CompletableFuture<Boolean> inline = new CompletableFuture<>();
     partition.appendInline(
         new PartitionAppendRequest(

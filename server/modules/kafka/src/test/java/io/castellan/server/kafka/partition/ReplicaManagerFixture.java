@@ -60,14 +60,14 @@ public final class ReplicaManagerFixture implements AutoCloseable {
   }
 
   ReplicaManagerFixture(
-      List<Path> dirs, Map<String, String> topicConfig, ReplicationConfigAndServices context) {
+      List<Path> dirs, Map<String, String> topicConfig, ReplicationContext context) {
     this(dirs, topicConfig, context, Runnable::run);
   }
 
   ReplicaManagerFixture(
       List<Path> dirs,
       Map<String, String> topicConfig,
-      ReplicationConfigAndServices context,
+      ReplicationContext context,
       Executor diskExecutor) {
     this.topicConfig = topicConfig;
     directories = LogDirectories.open(dirs);
@@ -123,8 +123,8 @@ public final class ReplicaManagerFixture implements AutoCloseable {
                 partition, TOPIC_ID, leader, epoch, isr, replicas, 0, epoch == 1, topicConfig)));
   }
 
-  public ThreadSafePartitionFacade find(TopicPartition partition) {
-    ThreadSafePartitionFacade found = replicaManager.registry().find(partition);
+  public PartitionHandle find(TopicPartition partition) {
+    PartitionHandle found = replicaManager.registry().find(partition);
     assertNotNull(found);
     return found;
   }

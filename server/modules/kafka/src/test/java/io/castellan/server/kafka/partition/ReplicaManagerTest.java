@@ -66,7 +66,7 @@ class ReplicaManagerTest {
 
     assertEquals(ErrorCode.NONE, result.error());
     assertEquals(0, result.firstOffset());
-    ThreadSafePartitionFacade partition = find(ORDERS);
+    PartitionHandle partition = find(ORDERS);
     assertEquals(2, partition.view().highWatermark());
     assertEquals("orders", replicaManager().registry().topicName(TOPIC_ID));
     LogReadResult read = partition.view().read(0, 1000, FetchIsolation.HIGH_WATERMARK, true);
@@ -99,7 +99,7 @@ class ReplicaManagerTest {
   void queuedAppendsAreWrittenTogetherAndCompletedInOrder() throws Exception {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
-    ThreadSafePartitionFacade partition = find(ORDERS);
+    PartitionHandle partition = find(ORDERS);
     CountDownLatch gate = new CountDownLatch(1);
     partition
         .lane()
@@ -190,7 +190,7 @@ class ReplicaManagerTest {
     start("a");
     lead(ORDERS, 1, List.of(BROKER));
     append(ORDERS, 1, "one");
-    ThreadSafePartitionFacade before = find(ORDERS);
+    PartitionHandle before = find(ORDERS);
     assertEquals(
         ErrorCode.FENCED_LEADER_EPOCH, await(replicaManager().stopReplica(ORDERS, 0, false)));
     assertEquals(ErrorCode.NONE, await(replicaManager().stopReplica(ORDERS, 1, false)));
@@ -319,8 +319,8 @@ class ReplicaManagerTest {
         partition, id, isr.get(0), epoch, isr, replicas, 0, epoch == 1, Map.of());
   }
 
-  private ThreadSafePartitionFacade find(TopicPartition partition) {
-    ThreadSafePartitionFacade found = replicaManager().registry().find(partition);
+  private PartitionHandle find(TopicPartition partition) {
+    PartitionHandle found = replicaManager().registry().find(partition);
     assertNotNull(found);
     return found;
   }

@@ -14,8 +14,8 @@ public final class TestReplicaManagerFactory {
    * The replication context of a standalone broker, which has no followers and fetches from no
    * leader.
    */
-  static final ReplicationConfigAndServices STANDALONE =
-      new ReplicationConfigAndServices(
+  static final ReplicationContext STANDALONE =
+      new ReplicationContext(
           30_000,
           IsrEligibilityChecker.ALLOW_ALL,
           (topicPartition, topicId, change, callback) ->
@@ -27,7 +27,7 @@ public final class TestReplicaManagerFactory {
             }
 
             @Override
-            public void addPartition(ReplicaFetcherPartitionHandle follower) {}
+            public void addPartition(FollowerHandle follower) {}
 
             @Override
             public void onPartitionRemoved(TopicPartition partition, int leader) {}

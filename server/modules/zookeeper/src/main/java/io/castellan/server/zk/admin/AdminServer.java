@@ -1,11 +1,7 @@
 package io.castellan.server.zk.admin;
 
-import java.util.TreeMap;
-import java.util.HashMap;
-import java.util.Collection;
-import java.util.stream.Collectors;
+import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
-import io.castellan.server.http.HttpRequestAndResponder;
 import io.castellan.server.http.HttpRequestHandler;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
@@ -15,10 +11,12 @@ import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -41,10 +39,10 @@ public final class AdminServer implements HttpRequestHandler, AutoCloseable {
 
   private static final String ALLOW = "GET, HEAD, POST, OPTIONS";
 
-  private final ZkMonitoringDataSources context;
-  
-/** The commands by primary name and by alias. */
-private final Map<String, AdminServerCommand> commands = new HashMap<>();
+  private final AdminContext context;
+
+  /** The commands by primary name and by alias. */
+  private final Map<String, AdminServerCommand> commands = new HashMap<>();
 
   private final AdminServerAuthorizer authorizer;
   private final String url;
@@ -57,20 +55,21 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
    * @param url the path prefix of all commands, such as {@code /commands}
    */
   public AdminServer(
-      ZkMonitoringDataSources context,
+      AdminContext context,
       AdminServerAuthorizer authorizer,
-      AdminServerSnapshotCommands snapshots,
+      SnapshotCommands snapshots,
       String url) {
     this.context = context;
     this.authorizer = authorizer;
     this.url = url.endsWith("/") ? url.substring(0, url.length() - 1) : url;
-    List<AdminServerCommand> all = new ArrayList<>(new AdminServerStatusCommands(context).all());
-    all.addAll(new AdminServerConnectionCommands(context).all());
+    List<AdminServerCommand> all = new ArrayList<>(new StatusCommands(context).all());
+    all.addAll(new ConnectionCommands(context).all());
     all.addAll(snapshots.all());
     for (AdminServerCommand command : all) {
       for (String name : command.names()) {
         if (commands.put(name, command) != null) {
-          throw new IllegalStateException("AdminServer command name " + name + " is registered twice");
+          throw new IllegalStateException(
+              "AdminServer command name " + name + " is registered twice");
         }
       }
     }
@@ -98,7 +97,7 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
   }
 
   @Override
-  public void handle(HttpRequestAndResponder call) {
+  public void handle(HttpCall call) {
     String path = call.path();
     if (path.equals(url) || path.equals(url + "/")) {
       handleListing(call);
@@ -109,10 +108,9 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
     }
   }
 
-  private void handleListing(HttpRequestAndResponder call) {
+  private void handleListing(HttpCall call) {
     switch (call.method()) {
-      case "GET", "HEAD" ->
-          call.respond(AdminServerCommandResponse.OK, "text/html;charset=utf-8", listing());
+      case "GET", "HEAD" -> call.respond(CommandResponse.OK, "text/html;charset=utf-8", listing());
       default -> rejectMethod(call);
     }
   }
@@ -126,7 +124,7 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
         .collect(Collectors.joining());
   }
 
-  private void handleCommand(HttpRequestAndResponder call, String name) {
+  private void handleCommand(HttpCall call, String name) {
     AdminServerCommand command = commands.get(name);
     switch (call.method()) {
       case "GET", "HEAD", "POST" -> {}
@@ -136,7 +134,7 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
       }
     }
     if (command == null) {
-      respond(call, name, AdminServerCommandResponse.error("Unknown command: " + name));
+      respond(call, name, CommandResponse.error("Unknown command: " + name));
     } else if (!command.method().equals(call.method().equals("HEAD") ? "GET" : call.method())) {
       rejectMethod(call);
     } else if (command.requiresServing()) {
@@ -146,19 +144,16 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
             if (serving) {
               dispatch(call, command);
             } else {
-              respond(
-                  call,
-                  name,
-                  AdminServerCommandResponse.error(ZkMonitoringDataSources.NOT_SERVING));
+              respond(call, name, CommandResponse.error(AdminContext.NOT_SERVING));
             }
           },
-          () -> respond(call, name, AdminServerCommandResponse.failed()));
+          () -> respond(call, name, CommandResponse.failed()));
     } else {
       dispatch(call, command);
     }
   }
 
-  private void dispatch(HttpRequestAndResponder call, AdminServerCommand command) {
+  private void dispatch(HttpCall call, AdminServerCommand command) {
     if (command.privileged()) {
       runPrivileged(call, command);
     } else if (command.large()) {
@@ -172,10 +167,9 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
    * Responds to a request whose HTTP method no command supports. TRACE gets 403 Forbidden, because
    * a TRACE response would echo the request headers.
    */
-  private static void rejectMethod(HttpRequestAndResponder call) {
+  private static void rejectMethod(HttpCall call) {
     switch (call.method()) {
-      case "OPTIONS" ->
-          call.respond(AdminServerCommandResponse.OK, null, Map.of("Allow", ALLOW), "");
+      case "OPTIONS" -> call.respond(CommandResponse.OK, null, Map.of("Allow", ALLOW), "");
       case "TRACE" -> call.respond(AdminServerAuthorizer.FORBIDDEN, null, "");
       default -> call.respond(METHOD_NOT_ALLOWED, null, Map.of("Allow", ALLOW), "");
     }
@@ -186,13 +180,13 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
    * With a hundred thousand watches, the response and the data it is built from each take
    * megabytes.
    */
-  private void runLarge(HttpRequestAndResponder call, AdminServerCommand command) {
+  private void runLarge(HttpCall call, AdminServerCommand command) {
     if (largeResponsesInFlight.incrementAndGet() > MAX_LARGE_RESPONSES_IN_FLIGHT) {
       largeResponsesInFlight.decrementAndGet();
       respond(
           call,
           command.name(),
-          AdminServerCommandResponse.error(
+          CommandResponse.error(
               SERVICE_UNAVAILABLE,
               "Too many concurrent requests: "
                   + MAX_LARGE_RESPONSES_IN_FLIGHT
@@ -203,7 +197,7 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
     run(call, command);
   }
 
-  private void runPrivileged(HttpRequestAndResponder call, AdminServerCommand command) {
+  private void runPrivileged(HttpCall call, AdminServerCommand command) {
     List<Id> identities = authorizer.authenticate(call);
     if (identities == null) {
       respond(call, command.name(), authorizer.unauthorizedResponse(call));
@@ -220,18 +214,16 @@ private final Map<String, AdminServerCommand> commands = new HashMap<>();
             respond(
                 call,
                 command.name(),
-                AdminServerCommandResponse.error(
-                    AdminServerAuthorizer.FORBIDDEN, "Not authorized"));
+                CommandResponse.error(AdminServerAuthorizer.FORBIDDEN, "Not authorized"));
           }
         });
   }
 
-  private static void run(HttpRequestAndResponder call, AdminServerCommand command) {
+  private static void run(HttpCall call, AdminServerCommand command) {
     command.action().run(call, response -> respond(call, command.name(), response));
   }
 
-  private static void respond(
-      HttpRequestAndResponder call, String name, AdminServerCommandResponse response) {
+  private static void respond(HttpCall call, String name, CommandResponse response) {
     Path file = response.file();
     if (file != null) {
       call.respondWithFile("application/octet-stream", response.headers(), file);

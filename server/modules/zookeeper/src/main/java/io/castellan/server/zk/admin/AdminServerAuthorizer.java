@@ -1,6 +1,6 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.http.HttpCall;
 import io.castellan.server.zk.auth.IpAuthScheme;
 import io.castellan.server.zk.auth.X509AuthScheme;
 import io.castellan.server.zk.auth.ZkAclChecker;
@@ -46,7 +46,7 @@ public final class AdminServerAuthorizer {
    * @return its ids, or null if authentication failed, in which case {@link #unauthorizedResponse}
    *     gives the response
    */
-  @Nullable List<Id> authenticate(HttpRequestAndResponder call) {
+  @Nullable List<Id> authenticate(HttpCall call) {
     String header = call.header(AUTHORIZATION);
     if (header == null) {
       return null;
@@ -69,14 +69,14 @@ public final class AdminServerAuthorizer {
     return ids == null || ids.isEmpty() ? null : ids;
   }
 
-  private String clientAddress(HttpRequestAndResponder call) {
+  private String clientAddress(HttpCall call) {
     String forwarded = trustForwardedFor ? call.header(X_FORWARDED_FOR) : null;
     return forwarded == null ? call.remoteAddress() : forwarded.split(",", 2)[0].trim();
   }
 
   /** Returns the 401 response for a caller that failed to authenticate. */
-  AdminServerCommandResponse unauthorizedResponse(HttpRequestAndResponder call) {
-    return AdminServerCommandResponse.error(
+  CommandResponse unauthorizedResponse(HttpCall call) {
+    return CommandResponse.error(
         UNAUTHORIZED,
         call.header(AUTHORIZATION) == null
             ? "Auth info is missing for the command"

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.http.HttpCall;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -31,7 +31,7 @@ record AdminServerCommand(
      * @param call supplies the parameters and the body; the action must not respond to it directly
      * @param response receives the response, on whichever thread produced it
      */
-    void run(HttpRequestAndResponder call, Consumer<AdminServerCommandResponse> response);
+    void run(HttpCall call, Consumer<CommandResponse> response);
   }
 
   static AdminServerCommand get(List<String> names, Action action) {

@@ -15,9 +15,9 @@ public final class FourLetterCommands {
   /**
    * The response to a four-letter word when the server is an ensemble member that has no leader.
    */
-  private static final String NOT_SERVING = ZkMonitoringDataSources.NOT_SERVING + "\n";
+  private static final String NOT_SERVING = AdminContext.NOT_SERVING + "\n";
 
-  private final ZkMonitoringDataSources context;
+  private final AdminContext context;
   private final FourLetterWhitelist whitelist;
   private final TextRelease release;
 
@@ -27,7 +27,7 @@ public final class FourLetterCommands {
    * @param whitelist specifies the allowed commands, and also the ZooKeeper release whose output
    *     format is used
    */
-  public FourLetterCommands(ZkMonitoringDataSources context, FourLetterWhitelist whitelist) {
+  public FourLetterCommands(AdminContext context, FourLetterWhitelist whitelist) {
     this.context = context;
     this.whitelist = whitelist;
     this.release = whitelist.texts();
@@ -81,19 +81,16 @@ public final class FourLetterCommands {
           onLane(
               output, () -> FourLetterStatFormatter.serverAndClients(release, clients, ensemble));
       case CONS -> onLane(output, () -> FourLetterStatFormatter.connections(clients));
-      case DUMP -> onLane(output, () -> DumpCommandOutputFormatter.of(release, clients, ensemble));
+      case DUMP -> onLane(output, () -> DumpFormatter.of(release, clients, ensemble));
       // For the hash command only, Apache ZooKeeper omits the newline after its "not currently
       // serving requests" message.
       case HASH ->
           onLane(
-              text ->
-                  output.accept(
-                      text.equals(NOT_SERVING) ? ZkMonitoringDataSources.NOT_SERVING : text),
+              text -> output.accept(text.equals(NOT_SERVING) ? AdminContext.NOT_SERVING : text),
               this::digests);
-      case WCHS ->
-          onLane(output, () -> WatchCommandOutputFormatter.summary(clients, ensemble.watches()));
-      case WCHC -> onLane(output, () -> WatchCommandOutputFormatter.bySession(clients));
-      case WCHP -> onLane(output, () -> WatchCommandOutputFormatter.byPath(ensemble.watches()));
+      case WCHS -> onLane(output, () -> WatchFormatter.summary(clients, ensemble.watches()));
+      case WCHC -> onLane(output, () -> WatchFormatter.bySession(clients));
+      case WCHP -> onLane(output, () -> WatchFormatter.byPath(ensemble.watches()));
       case MNTR -> monitor(output);
       case CRST ->
           onLane(
@@ -168,7 +165,7 @@ public final class FourLetterCommands {
     context
         .lane()
         .execute(
-            ZkMonitoringDataSources.guarded(
+            AdminContext.guarded(
                 () ->
                     output.accept(
                         context.ensemble().isAcceptingClients() ? text.get() : NOT_SERVING),

@@ -4,10 +4,10 @@ import io.castellan.server.config.TextRelease;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
+import io.castellan.server.zk.request.ZkConnectionRegistry;
 import io.castellan.server.zk.request.ZkConnectionStats;
 import io.castellan.server.zk.request.ZkRequestLatencyStats;
-import io.castellan.server.zk.request.ZkServerConnectionRegistry;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.session.SessionTrackerEntry;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import java.math.BigDecimal;
@@ -20,22 +20,22 @@ final class FourLetterStatFormatter {
   private FourLetterStatFormatter() {}
 
   static String server(
-      TextRelease release, ZkServerConnectionRegistry clients, ZkWritePipeline ensemble) {
+      TextRelease release, ZkConnectionRegistry clients, ZkWritePipeline ensemble) {
     return version(release, ensemble) + summary(release, clients, ensemble);
   }
 
   static String serverAndClients(
-      TextRelease release, ZkServerConnectionRegistry clients, ZkWritePipeline ensemble) {
+      TextRelease release, ZkConnectionRegistry clients, ZkWritePipeline ensemble) {
     StringBuilder text = new StringBuilder(version(release, ensemble)).append("Clients:\n");
-    for (ZkServerConnectionState client : clients.all()) {
+    for (ZkServerCnxn client : clients.all()) {
       text.append(connectionPrefix(client)).append(")\n");
     }
     return text.append('\n').append(summary(release, clients, ensemble)).toString();
   }
 
-  static String connections(ZkServerConnectionRegistry clients) {
+  static String connections(ZkConnectionRegistry clients) {
     StringBuilder text = new StringBuilder();
-    for (ZkServerConnectionState client : clients.all()) {
+    for (ZkServerCnxn client : clients.all()) {
       text.append(connectionPrefix(client)).append(sessionPart(client)).append(")\n");
     }
     return text.append('\n').toString();
@@ -49,7 +49,7 @@ final class FourLetterStatFormatter {
   }
 
   private static String summary(
-      TextRelease release, ZkServerConnectionRegistry clients, ZkWritePipeline ensemble) {
+      TextRelease release, ZkConnectionRegistry clients, ZkWritePipeline ensemble) {
     ZkRequestLatencyStats latency = clients.stats().latency();
     return String.join(
         "\n",
@@ -116,7 +116,7 @@ final class FourLetterStatFormatter {
    * parenthesis. After the client's address, Apache ZooKeeper prints the socket's NIO interest ops
    * in brackets. This method prints [0] if the client sent a four-letter word, and [1] otherwise.
    */
-  private static String connectionPrefix(ZkServerConnectionState client) {
+  private static String connectionPrefix(ZkServerCnxn client) {
     ZkConnectionStats stats = client.stats();
     return " "
         + client.remoteAddress()
@@ -129,7 +129,7 @@ final class FourLetterStatFormatter {
         + stats.sent();
   }
 
-  private static String sessionPart(ZkServerConnectionState client) {
+  private static String sessionPart(ZkServerCnxn client) {
     SessionTrackerEntry session = client.session();
     if (session == null) {
       return "";

@@ -1,9 +1,9 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.metrics.SummaryMetric;
-import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.config.ZooMonitoring;
 import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.metrics.SummaryMetric;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

@@ -13,7 +13,7 @@ final class LegacyMntrFormatter {
   /**
    * Returns the {@code mntr} lines that report state owned by the ensemble lane. Call on that lane.
    */
-  static String serverMetricLines(TextRelease release, ZkMonitoringDataSources context) {
+  static String serverMetricLines(TextRelease release, AdminContext context) {
     var stats = context.clients().stats();
     StringBuilder text = new StringBuilder(512);
     appendLine(text, "version", ZkServerVersion.forRelease(release));
@@ -36,7 +36,7 @@ final class LegacyMntrFormatter {
    * Returns the {@code mntr} lines, such as the file descriptor counts, that are built outside the
    * ensemble lane. Their values are either slow to obtain or safe to read from any thread.
    */
-  static String systemMetricLines(TextRelease release, ZkMonitoringDataSources context) {
+  static String systemMetricLines(TextRelease release, AdminContext context) {
     StringBuilder text = new StringBuilder(128);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
       appendLine(text, "open_file_descriptor_count", unix.getOpenFileDescriptorCount());

@@ -1,12 +1,12 @@
 package io.castellan.server.zk.admin;
 
-import io.castellan.server.metrics.SummaryMetricSnapshot;
-import io.castellan.server.metrics.MetricType;
 import io.castellan.server.metrics.MetricRegistry;
-import java.util.function.BiConsumer;
+import io.castellan.server.metrics.MetricType;
+import io.castellan.server.metrics.MetricsSnapshot;
+import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import io.castellan.server.metrics.MetricsSnapshot;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,9 +32,10 @@ record MntrMetricsSnapshot(String mode, @Nullable String peerState, MetricsSnaps
   }
 
   /**
-   * Visits the name-value pairs in output order. A summary metric becomes {@code avg_}, {@code min_},
-   * {@code max_}, {@code cnt_} and {@code sum_} values, plus percentiles if it tracks them. For a
-   * metric that has one value per key, such as per namespace, the key is prefixed to the metric name.
+   * Visits the name-value pairs in output order. A summary metric becomes {@code avg_}, {@code
+   * min_}, {@code max_}, {@code cnt_} and {@code sum_} values, plus percentiles if it tracks them.
+   * For a metric that has one value per key, such as per namespace, the key is prefixed to the
+   * metric name.
    */
   private void forEach(BiConsumer<String, Object> sink) {
     sink.accept("version", ZkServerVersion.TEXT);
@@ -57,7 +58,10 @@ record MntrMetricsSnapshot(String mode, @Nullable String peerState, MetricsSnaps
   }
 
   private static void flattenSummary(
-      String name, MetricType type, SummaryMetricSnapshot reading, BiConsumer<String, Object> sink) {
+      String name,
+      MetricType type,
+      SummaryMetricSnapshot reading,
+      BiConsumer<String, Object> sink) {
     sink.accept("avg_" + name, reading.mean());
     sink.accept("min_" + name, reading.min());
     sink.accept("max_" + name, reading.max());

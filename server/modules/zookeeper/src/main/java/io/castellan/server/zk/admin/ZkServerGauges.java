@@ -5,11 +5,11 @@ import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.metrics.MetricDescriptor;
 import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.zk.metrics.NamespaceTraffic;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
-import io.castellan.server.zk.metrics.ZkPerNamespaceTrafficMetrics;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
-import io.castellan.server.zk.request.ZkServerConnectionRegistry;
+import io.castellan.server.zk.request.ZkConnectionRegistry;
 import io.castellan.server.zk.tree.ZnodeNamespaceQuotaMetrics;
 import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
 import io.castellan.server.zk.zab.ZabLeaderRole;
@@ -34,7 +34,7 @@ public final class ZkServerGauges {
    */
   public static void register(
       MetricRegistry registry,
-      ZkServerConnectionRegistry clients,
+      ZkConnectionRegistry clients,
       ZkWritePipeline ensemble,
       long startedMs) {
     registry.gauge(
@@ -70,8 +70,7 @@ public final class ZkServerGauges {
         "connection_drop_probability", () -> clients.connectionThrottle().dropProbability());
     Supplier<ZnodeNamespaceQuotaMetrics> quotas =
         () ->
-            ZnodeNamespaceQuotaMetrics.of(
-                ensemble.tree().image(), ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES);
+            ZnodeNamespaceQuotaMetrics.of(ensemble.tree().image(), NamespaceTraffic.MAX_NAMESPACES);
     registry.gaugeSet("quota_count_limit_per_namespace", () -> quotas.get().countLimits());
     registry.gaugeSet("quota_bytes_limit_per_namespace", () -> quotas.get().bytesLimits());
     registry.gaugeSet("quota_count_usage_per_namespace", () -> quotas.get().countUsed());

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.admin;
 
 import io.castellan.server.http.HttpBodyConsumer;
-import io.castellan.server.http.HttpRequestAndResponder;
+import io.castellan.server.http.HttpCall;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.heap.HeapTooSmallException;
 import io.castellan.server.zk.pipeline.ZkSnapshotPersister;
@@ -41,7 +41,7 @@ public final class ZkSnapshotRestorer {
   private static final Logger log = LoggerFactory.getLogger(ZkSnapshotRestorer.class);
   private static final long DRAIN_POLL_INTERVAL_MS = 1;
 
-  private final ZkMonitoringDataSources context;
+  private final AdminContext context;
   private final ZkDataDirectories directories;
   private final Supplier<ZnodeTree> newTree;
   private boolean inProgress;
@@ -65,7 +65,7 @@ public final class ZkSnapshotRestorer {
    * @param newTree creates an empty data tree with this server's configuration
    */
   public ZkSnapshotRestorer(
-      ZkMonitoringDataSources context, ZkDataDirectories directories, Supplier<ZnodeTree> newTree) {
+      AdminContext context, ZkDataDirectories directories, Supplier<ZnodeTree> newTree) {
     this.context = context;
     this.directories = directories;
     this.newTree = newTree;
@@ -80,7 +80,7 @@ public final class ZkSnapshotRestorer {
   }
 
   /** Restores the snapshot in the request body. May be called from any thread. */
-  void receive(HttpRequestAndResponder call, Consumer<RestoreResult> onComplete) {
+  void receive(HttpCall call, Consumer<RestoreResult> onComplete) {
     context
         .background()
         .execute(

@@ -35,8 +35,8 @@ public final class ZkRequestProcessingMetrics {
   private final SingleWriterCounter revalidatedConnections;
   private final SingleWriterCounter wrongEnsemble;
   private final KeyedMetrics<SingleWriterCounter> quotaErrors;
-  private final ZkPerNamespaceTrafficMetrics readBytes;
-  private final ZkPerNamespaceTrafficMetrics writtenBytes;
+  private final NamespaceTraffic readBytes;
+  private final NamespaceTraffic writtenBytes;
 
   ZkRequestProcessingMetrics(MetricRegistry registry) {
     requestsDequeued = registry.counter("prep_processor_request_queued");
@@ -63,16 +63,13 @@ public final class ZkRequestProcessingMetrics {
     dataChangedWatchCount = registry.summary("node_changed_watch_count", BASIC);
     childrenChangedWatchCount = registry.summary("node_children_watch_count", BASIC);
     quotaErrors =
-        registry.counterSet(
-            "quota_exceeded_error_per_namespace", ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES);
+        registry.counterSet("quota_exceeded_error_per_namespace", NamespaceTraffic.MAX_NAMESPACES);
     readBytes =
-        new ZkPerNamespaceTrafficMetrics(
-            registry.summarySet(
-                "read_per_namespace", BASIC, ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES));
+        new NamespaceTraffic(
+            registry.summarySet("read_per_namespace", BASIC, NamespaceTraffic.MAX_NAMESPACES));
     writtenBytes =
-        new ZkPerNamespaceTrafficMetrics(
-            registry.summarySet(
-                "write_per_namespace", BASIC, ZkPerNamespaceTrafficMetrics.MAX_NAMESPACES));
+        new NamespaceTraffic(
+            registry.summarySet("write_per_namespace", BASIC, NamespaceTraffic.MAX_NAMESPACES));
   }
 
   /**
@@ -186,11 +183,11 @@ public final class ZkRequestProcessingMetrics {
   public void onQuotaExceeded(String path) {
     int slash = path.indexOf('/', 1);
     String namespace = path.substring(1, slash < 0 ? path.length() : slash);
-    if (namespace.length() <= ZkPerNamespaceTrafficMetrics.MAX_NAME_LENGTH) {
+    if (namespace.length() <= NamespaceTraffic.MAX_NAME_LENGTH) {
       SingleWriterCounter counter = quotaErrors.of(namespace);
-if (counter != null) {
-counter.increment();
-}
+      if (counter != null) {
+        counter.increment();
+      }
     }
   }
 

@@ -27,7 +27,6 @@ public final class ContainerManager {
 
   private static final long MINUTE_MS = 60_000;
 
-
   private final ZkWritePipeline pipeline;
   private final ZooNodeKinds config;
 
@@ -52,8 +51,8 @@ public final class ContainerManager {
       return;
     }
     long perCheck = (long) config.maxPerMinute() * config.checkIntervalMs() / MINUTE_MS;
-int limit = (int) Math.max(1, Math.min(Integer.MAX_VALUE, perCheck));
-checkNextSlice(pipeline.tree().containerAndTtlPaths().iterator(), limit);
+    int limit = (int) Math.max(1, Math.min(Integer.MAX_VALUE, perCheck));
+    checkNextSlice(pipeline.tree().containerAndTtlPaths().iterator(), limit);
   }
 
   private void checkNextSlice(Iterator<String> candidates, int limit) {

@@ -13,9 +13,9 @@ import io.castellan.server.zk.tree.ZnodeChange;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabLookingRole;
 import io.castellan.server.zk.zab.ZabRole;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.message.CreateSession;
@@ -44,7 +44,7 @@ public final class ZkWritePipeline {
   private final WatchManager watches;
   private final StateMeter meter;
   private final AsyncZkTxnLogAppender logAppender;
-  private final ZabMessageAndTxnFlusher flusher;
+  private final PipelineFlusher flusher;
   private final ZkSnapshotScheduler snapshots;
   private final ZkRequestProcessingMetrics metrics;
   private final ZkThrottleMetrics throttleMetrics;
@@ -54,10 +54,10 @@ public final class ZkWritePipeline {
    * The actions requested by the Zab state machine that have not been executed yet, for example
    * because an earlier one is waiting for the disk.
    */
-  private final Deque<ZabStateMachineAction> pendingActions = new ArrayDeque<>();
+  private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
   private @Nullable ZkClientConnectionCloser clients;
-  private @Nullable QuorumModeZabActionExecutor actionExecutor;
+  private @Nullable QuorumActionExecutor actionExecutor;
   private @Nullable QuorumPeerMonitoringView peerView;
   private boolean executingActions;
   private volatile boolean serving = true;
@@ -91,7 +91,7 @@ public final class ZkWritePipeline {
     this.metrics = metrics.requestProcessing();
     this.throttleMetrics = metrics.throttles();
     watches.setTriggerListener(this.metrics::onWatchesTriggered);
-    this.flusher = new ZabMessageAndTxnFlusher(lane, logAppender);
+    this.flusher = new PipelineFlusher(lane, logAppender);
     lane.onDrained(meter::update);
   }
 
@@ -154,9 +154,8 @@ public final class ZkWritePipeline {
       callback.onLost();
       return;
     }
-    List<ZabStateMachineAction> newActions = role.onRequest(request, lane.clock().wallClockMs());
-    if (!newActions.isEmpty()
-        && newActions.get(0) instanceof ZabStateMachineAction.LogPlanned planned) {
+    List<ZabAction> newActions = role.onRequest(request, lane.clock().wallClockMs());
+    if (!newActions.isEmpty() && newActions.get(0) instanceof ZabAction.LogPlanned planned) {
       pendingWrites.onPlanned(planned.txn().zxid(), callback);
       metrics.onPrepared(planned.txn().result().changes().size());
     } else {
@@ -291,7 +290,7 @@ public final class ZkWritePipeline {
    * Switches to quorum mode, in which no client is served until a role is established. Must be
    * called before the lane starts.
    */
-  public void joinEnsemble(QuorumModeZabActionExecutor executor, QuorumPeerMonitoringView view) {
+  public void joinEnsemble(QuorumActionExecutor executor, QuorumPeerMonitoringView view) {
     actionExecutor = executor;
     peerView = view;
     flusher.join(executor);
@@ -386,7 +385,7 @@ public final class ZkWritePipeline {
    * Queues the actions returned by the current Zab role (such as leader or follower) behind any
    * earlier ones, and executes them in order.
    */
-  public void execute(List<ZabStateMachineAction> newActions) {
+  public void execute(List<ZabAction> newActions) {
     for (int i = 0; i < newActions.size(); i++) {
       pendingActions.add(newActions.get(i));
     }
@@ -401,21 +400,19 @@ public final class ZkWritePipeline {
    */
   private void executePendingActions() {
     executingActions = true;
-    for (ZabStateMachineAction action = pendingActions.poll();
-        action != null;
-        action = pendingActions.poll()) {
-      if (action instanceof ZabStateMachineAction.LogPlanned planned) {
+    for (ZabAction action = pendingActions.poll(); action != null; action = pendingActions.poll()) {
+      if (action instanceof ZabAction.LogPlanned planned) {
         flusher.log(planned.txn().txn());
-      } else if (action instanceof ZabStateMachineAction.Commit commit) {
+      } else if (action instanceof ZabAction.Commit commit) {
         commit(commit.txns());
-      } else if (action instanceof ZabStateMachineAction.Log received) {
+      } else if (action instanceof ZabAction.Log received) {
         logAppender.append(received.txn());
-      } else if (action instanceof ZabStateMachineAction.Apply apply) {
+      } else if (action instanceof ZabAction.Apply apply) {
         apply(PreparedZkTxn.of(apply.txn(), tree), lane.clock().wallClockMs());
         checkDigest(apply.txn());
-      } else if (action instanceof ZabStateMachineAction.SyncDone) {
+      } else if (action instanceof ZabAction.SyncDone) {
         pendingWrites.forwarded().onSynced();
-      } else if (action instanceof ZabStateMachineAction.SessionRevalidated revalidated) {
+      } else if (action instanceof ZabAction.SessionRevalidated revalidated) {
         pendingWrites
             .forwarded()
             .onSessionRevalidated(revalidated.sessionId(), revalidated.valid());

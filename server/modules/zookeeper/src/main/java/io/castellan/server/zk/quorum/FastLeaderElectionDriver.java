@@ -5,10 +5,10 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.ElectionConnectionManager;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
+import io.castellan.server.zk.zab.ZabAction;
+import io.castellan.server.zk.zab.election.ElectionStep;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
 import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
-import io.castellan.server.zk.zab.election.FastLeaderElectionStepResult;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
@@ -163,7 +163,7 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
   private void adopt(Membership newer) {
     config.quorumConfig().activate(newer);
     adopting = true;
-    pipeline.execute(List.of(new ZabStateMachineAction.ActivateConfig(newer)));
+    pipeline.execute(List.of(new ZabAction.ActivateConfig(newer)));
     pipeline.afterPendingActions(
         () -> {
           adopting = false;
@@ -171,12 +171,11 @@ final class FastLeaderElectionDriver implements ElectionConnectionManager.Listen
         });
   }
 
-  private void execute(FastLeaderElectionStepResult output) {
+  private void execute(ElectionStep output) {
     execute(output, port::send);
   }
 
-  private void execute(
-      FastLeaderElectionStepResult output, BiConsumer<Long, ElectionMessage> sender) {
+  private void execute(ElectionStep output, BiConsumer<Long, ElectionMessage> sender) {
     if (stopped || adopting) {
       // Send no election notifications while this server is stopped or is switching to a newer
       // ensemble config. The other servers resend their votes once the election restarts.

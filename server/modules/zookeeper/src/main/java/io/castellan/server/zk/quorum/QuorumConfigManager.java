@@ -6,7 +6,7 @@ import io.castellan.server.config.ServerLine;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.QuorumElectionAddresses;
 import io.castellan.server.zk.store.ZkDynamicConfigFileWriter;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.server.zk.zab.quorum.QuorumConfigTracker;
 import java.net.InetSocketAddress;
@@ -157,11 +157,11 @@ final class QuorumConfigManager {
    * Starts writing a proposed or newly activated ensemble config to disk, as requested by a Zab
    * action. The {@code next} callback runs once the config is durable.
    */
-  void begin(ZabStateMachineAction action, Runnable next) {
+  void begin(ZabAction action, Runnable next) {
     electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
-    if (action instanceof ZabStateMachineAction.WriteNextConfig proposal) {
+    if (action instanceof ZabAction.WriteNextConfig proposal) {
       persist(writer -> writer.writeProposed(proposal.next()), next);
-    } else if (action instanceof ZabStateMachineAction.ActivateConfig activation) {
+    } else if (action instanceof ZabAction.ActivateConfig activation) {
       Membership active = activation.active();
       log.info(
           "Activated ensemble config version={} servers={}",

@@ -7,13 +7,13 @@ import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.LearnerConnectionStats;
-import io.castellan.server.zk.pipeline.QuorumModeZabActionExecutor;
+import io.castellan.server.zk.pipeline.QuorumActionExecutor;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.store.DiffSyncTxnLogReader;
 import io.castellan.server.zk.zab.ConnectedLearnerRegistry;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabMessage;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * executes the actions that the role returns. Owned by the ensemble lane.
  */
 public final class QuorumPeer
-    implements QuorumModeZabActionExecutor, QuorumPeerMonitoringView, AutoCloseable {
+    implements QuorumActionExecutor, QuorumPeerMonitoringView, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(QuorumPeer.class);
   private static final int CLOSE_TIMEOUT_SECONDS = 5;
 
@@ -44,7 +44,7 @@ public final class QuorumPeer
   private final QuorumPeerLifecycle lifecycle;
   private final QuorumMetrics metrics;
   private final ZabMetricsRecorder metricsRecorder;
-  private final QuorumAndElectionPortListeners listeners;
+  private final PeerListeners listeners;
   private final int observerMasterPort;
 
   /**
@@ -85,7 +85,7 @@ public final class QuorumPeer
             metrics,
             electionTransport);
     this.listeners =
-        new QuorumAndElectionPortListeners(
+        new PeerListeners(
             lifecycle.electionDriver().port(),
             connections.port(),
             observerMasterPort,
@@ -216,32 +216,32 @@ public final class QuorumPeer
   }
 
   @Override
-  public boolean begin(ZabStateMachineAction action, Runnable next) {
-    if (action instanceof ZabStateMachineAction.Send send) {
+  public boolean begin(ZabAction action, Runnable next) {
+    if (action instanceof ZabAction.Send send) {
       boolean held =
           send.message() instanceof ZabMessage.Proposal proposal
               && pipeline.isHeldForBatching(proposal.txn().zxid());
       metricsRecorder.onSent(
           send.to(), send.message(), connections.send(send.to(), send.message(), held));
-    } else if (action instanceof ZabStateMachineAction.DropLearner drop) {
+    } else if (action instanceof ZabAction.DropLearner drop) {
       log.warn("Disconnecting a follower or observer: {}", drop.reason());
       connections.close(drop.connection());
-    } else if (action instanceof ZabStateMachineAction.StartServing serve) {
+    } else if (action instanceof ZabAction.StartServing serve) {
       serve(serve);
-    } else if (action instanceof ZabStateMachineAction.LeaveRole leave) {
+    } else if (action instanceof ZabAction.LeaveRole leave) {
       lifecycle.leave(leave.reason());
-    } else if (action instanceof ZabStateMachineAction.LeaveOnStaleLeaderEpoch staleEpoch) {
+    } else if (action instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
       lifecycle.leaveOnStaleLeaderEpoch(staleEpoch.epoch());
-    } else if (action instanceof ZabStateMachineAction.SwitchLeader switchLeader) {
+    } else if (action instanceof ZabAction.SwitchLeader switchLeader) {
       lifecycle.switchLeader(switchLeader.leader());
-    } else if (action instanceof ZabStateMachineAction.WriteNextConfig
-        || action instanceof ZabStateMachineAction.ActivateConfig) {
+    } else if (action instanceof ZabAction.WriteNextConfig
+        || action instanceof ZabAction.ActivateConfig) {
       quorumConfig.begin(action, next);
       lifecycle.electionDriver().onReconfigured();
       return false;
-    } else if (action instanceof ZabStateMachineAction.SearchTxnLog search) {
+    } else if (action instanceof ZabAction.SearchTxnLog search) {
       searchTxnLog(search.connection(), search.zxid());
-    } else if (action instanceof ZabStateMachineAction.SendFromTxnLog sendFromLog) {
+    } else if (action instanceof ZabAction.SendFromTxnLog sendFromLog) {
       connections.sendLogged(sendFromLog, historyLane, syncSource);
     } else {
       return storage.begin(action, next);
@@ -272,8 +272,8 @@ public final class QuorumPeer
         });
   }
 
-  private void serve(ZabStateMachineAction.StartServing serve) {
-    if (serve.lastZxid() != ZabStateMachineAction.StartServing.KEEP_ZXID) {
+  private void serve(ZabAction.StartServing serve) {
+    if (serve.lastZxid() != ZabAction.StartServing.KEEP_ZXID) {
       pipeline.tree().beginEpoch(serve.lastZxid());
     } else {
       Membership active = config.quorumConfig().active();

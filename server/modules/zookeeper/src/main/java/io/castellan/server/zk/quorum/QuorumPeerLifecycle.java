@@ -8,12 +8,12 @@ import io.castellan.server.zk.metrics.QuorumMetrics;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.zab.QuorumPeerLogPosition;
 import io.castellan.server.zk.zab.WrongEnsembleDataDetector;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabFollowerRole;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import io.castellan.server.zk.zab.ZabLookingRole;
 import io.castellan.server.zk.zab.ZabObserverRole;
 import io.castellan.server.zk.zab.ZabRole;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
 import io.castellan.server.zk.zab.Zxid;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.quorum.PeerState;
@@ -279,8 +279,8 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
     log.error("Digest mismatch with the leader, requesting a full sync zxid={}", Zxid.hex(zxid));
     pipeline.execute(
         List.of(
-            new ZabStateMachineAction.RequireFullSync(),
-            new ZabStateMachineAction.LeaveRole("digest mismatch with the leader")));
+            new ZabAction.RequireFullSync(),
+            new ZabAction.LeaveRole("digest mismatch with the leader")));
   }
 
   /**
@@ -312,12 +312,12 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
   }
 
   private void afterLeaving(ZabRole role, Runnable next) {
-    List<ZabStateMachineAction> finalActions = role.onRoleEnded();
+    List<ZabAction> finalActions = role.onRoleEnded();
     pipeline.setRole(new ZabLookingRole());
     pipeline.execute(finalActions);
     // Fsync the transaction log only after the remaining actions of the previous Zab role have run,
     // so that the fsync includes the transactions that those actions log.
-    pipeline.execute(List.of(new ZabStateMachineAction.Fsync()));
+    pipeline.execute(List.of(new ZabAction.Fsync()));
     pipeline.afterPendingActions(
         () -> {
           if (role instanceof ZabObserverRole
@@ -325,8 +325,7 @@ final class QuorumPeerLifecycle implements FastLeaderElectionDriver.Listener {
               && !quorumConfig.isObserver()) {
             // An observer with syncEnabled=false is becoming a voter, so its in-memory state must
             // be made durable.
-            pipeline.execute(
-                List.of(new ZabStateMachineAction.InstallSnapshot(pipeline.snapshotImage())));
+            pipeline.execute(List.of(new ZabAction.InstallSnapshot(pipeline.snapshotImage())));
           }
           pipeline.afterPendingActions(() -> startNextRole(next));
         });

@@ -3,7 +3,7 @@ package io.castellan.server.zk.quorum;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
-import io.castellan.server.net.QuorumOrElectionPortListener;
+import io.castellan.server.net.PeerPortListener;
 import io.castellan.server.zk.tree.DataTreeOptions;
 import io.netty.bootstrap.Bootstrap;
 import io.netty.channel.Channel;
@@ -37,8 +37,8 @@ final class QuorumPortTransport implements AutoCloseable {
   private final int maxLearnerBytes;
   private final ZabConnection.Listener connectionListener;
   private final AtomicLong connectionIds = new AtomicLong();
-  private final QuorumOrElectionPortListener port;
-  private final QuorumOrElectionPortListener observerPort;
+  private final PeerPortListener port;
+  private final PeerPortListener observerPort;
 
   /**
    * Creates the transport for connections between a leader and its learners.
@@ -61,8 +61,8 @@ final class QuorumPortTransport implements AutoCloseable {
     this.observerPort = listener(ZabConnection.Kind.FROM_OBSERVER);
   }
 
-  private QuorumOrElectionPortListener listener(ZabConnection.Kind kind) {
-    return new QuorumOrElectionPortListener(
+  private PeerPortListener listener(ZabConnection.Kind kind) {
+    return new PeerPortListener(
         transport,
         new ChannelInitializer<Channel>() {
           @Override

@@ -7,9 +7,9 @@ import io.castellan.server.zk.pipeline.LearnerConnectionStats;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.quorum.election.DuplicateServerIdDetector;
 import io.castellan.server.zk.store.DiffSyncTxnLogReader;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.ZabMessage;
 import io.castellan.server.zk.zab.ZabRole;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
 import io.castellan.server.zk.zab.Zxid;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.PooledByteBufAllocator;
@@ -228,8 +228,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
   }
 
   /** Streams a range of the transaction log to a learner, reading it on the given lane. */
-  void sendLogged(
-      ZabStateMachineAction.SendFromTxnLog action, Lane reader, DiffSyncTxnLogReader syncSource) {
+  void sendLogged(ZabAction.SendFromTxnLog action, Lane reader, DiffSyncTxnLogReader syncSource) {
     ZabConnection connection = learners.get(action.connection());
     if (connection != null) {
       connectionsToFlush.add(connection);

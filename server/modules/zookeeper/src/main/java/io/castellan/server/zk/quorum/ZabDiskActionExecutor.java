@@ -9,7 +9,7 @@ import io.castellan.server.zk.store.ZabEpochFiles;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.zab.QuorumPeerLogPosition;
-import io.castellan.server.zk.zab.ZabStateMachineAction;
+import io.castellan.server.zk.zab.ZabAction;
 import io.castellan.server.zk.zab.Zxid;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -95,30 +95,30 @@ public final class ZabDiskActionExecutor {
    * @param next runs on the ensemble lane when the action completes
    * @return whether the action has already completed
    */
-  boolean begin(ZabStateMachineAction action, Runnable next) {
-    if (action instanceof ZabStateMachineAction.RequireFullSync) {
+  boolean begin(ZabAction action, Runnable next) {
+    if (action instanceof ZabAction.RequireFullSync) {
       needsFullSync = true;
       return true;
     }
-    if (action instanceof ZabStateMachineAction.Fsync) {
+    if (action instanceof ZabAction.Fsync) {
       pipeline.onLogLane(() -> ZabDiskActionExecutor::noOp, next);
-    } else if (action instanceof ZabStateMachineAction.WriteAcceptedEpoch write) {
+    } else if (action instanceof ZabAction.WriteAcceptedEpoch write) {
       pipeline.onLogLane(
           () -> {
             store.epochs().writeAcceptedEpoch(write.epoch());
             return () -> acceptedEpoch = write.epoch();
           },
           next);
-    } else if (action instanceof ZabStateMachineAction.WriteCurrentEpoch write) {
+    } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
       pipeline.onLogLane(
           () -> {
             store.epochs().writeCurrentEpoch(write.epoch());
             return () -> currentEpoch = write.epoch();
           },
           next);
-    } else if (action instanceof ZabStateMachineAction.TruncateTo truncate) {
+    } else if (action instanceof ZabAction.TruncateTo truncate) {
       afterSnapshots(() -> truncate(truncate.zxid()), next);
-    } else if (action instanceof ZabStateMachineAction.InstallSnapshot install) {
+    } else if (action instanceof ZabAction.InstallSnapshot install) {
       afterSnapshots(() -> install(install.image()), next);
     } else {
       throw new IllegalStateException(

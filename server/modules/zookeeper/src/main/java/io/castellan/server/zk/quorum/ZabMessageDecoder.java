@@ -159,7 +159,7 @@ final class ZabMessageDecoder {
   private static Object decodeBody(
       OpCode op, long sessionId, QuorumPacket packet, JuteReader data) {
     try {
-      return LearnerForwardedRequestCodec.read(op, data);
+      return ForwardedRequestCodec.read(op, data);
     } catch (JuteException e) {
       log.warn(
           "Cannot decode a client request forwarded by a learner: {} op={} session=0x{}",

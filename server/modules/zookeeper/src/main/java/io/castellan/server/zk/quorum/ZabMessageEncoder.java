@@ -128,7 +128,7 @@ final class ZabMessageEncoder {
     writePacketHeader(PacketType.REQUEST, NO_ZXID);
     int mark = writer.beginLength();
     writeRequestHeader(request.sessionId(), request.cxid(), request.op());
-    LearnerForwardedRequestCodec.write(request.body(), writer);
+    ForwardedRequestCodec.write(request.body(), writer);
     writer.endLength(mark);
     writer.writeList(request.identities(), Id::write);
   }

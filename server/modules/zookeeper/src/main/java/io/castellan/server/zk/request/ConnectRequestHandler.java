@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.zk.pipeline.ZkWritePipeline;
 import io.castellan.server.zk.session.SessionTrackerEntry;
 import io.castellan.server.zk.session.ZkConnectionThrottle;
@@ -21,18 +21,18 @@ import org.slf4j.LoggerFactory;
 final class ConnectRequestHandler {
   private static final Logger log = LoggerFactory.getLogger(ConnectRequestHandler.class);
 
-  private final ZkServerConnectionState client;
-  private final ZkServerConnectionRegistry clients;
+  private final ZkServerCnxn client;
+  private final ZkConnectionRegistry clients;
   private final ZkWritePipeline ensemble;
 
-  ConnectRequestHandler(ZkServerConnectionState client, ZkServerConnectionRegistry clients) {
+  ConnectRequestHandler(ZkServerCnxn client, ZkConnectionRegistry clients) {
     this.client = client;
     this.clients = clients;
     this.ensemble = clients.ensemble();
   }
 
   /** Validates the connect request, then creates or resumes the session. */
-  void connect(Connect.Request request, SingleUseRequestResponder reply) {
+  void connect(Connect.Request request, ResponseSlot reply) {
     String reason = rejectionReason(request);
     if (reason != null) {
       log.info(
@@ -86,8 +86,7 @@ final class ConnectRequestHandler {
         : ZkConnectionThrottle.ConnectType.NEW_GLOBAL_SESSION;
   }
 
-  private void createSession(
-      int timeoutMs, @Nullable Boolean readOnly, SingleUseRequestResponder reply) {
+  private void createSession(int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
     long id = clients.nextSessionId();
     if (clients.createsLocalSessions()) {
       ensemble.sessions().addLocal(id, timeoutMs, clients.nowMs());
@@ -102,8 +101,7 @@ final class ConnectRequestHandler {
         create, prepared -> client.onSessionReady(() -> attach(id, timeoutMs, readOnly, reply)));
   }
 
-  private void resumeSession(
-      Connect.Request request, int timeoutMs, SingleUseRequestResponder reply) {
+  private void resumeSession(Connect.Request request, int timeoutMs, ResponseSlot reply) {
     long id = request.sessionId();
     SessionTrackerEntry existing = ensemble.sessions().find(id);
     if (existing != null && existing.isLocal()) {
@@ -144,13 +142,13 @@ final class ConnectRequestHandler {
    * client without the password cannot disconnect the owner.
    */
   private void disconnectPreviousOwner(long sessionId) {
-    ZkServerConnectionState other = clients.findBySession(sessionId);
+    ZkServerCnxn other = clients.findBySession(sessionId);
     if (other != null && other != client) {
       other.disconnect();
     }
   }
 
-  private void sendSessionExpired(Connect.Request request, SingleUseRequestResponder reply) {
+  private void sendSessionExpired(Connect.Request request, ResponseSlot reply) {
     log.info(
         "Refusing to resume a session that has expired or whose password is wrong session=0x{}"
             + " client={}",
@@ -162,8 +160,7 @@ final class ConnectRequestHandler {
                 0, 0, 0, new byte[ZkSessionPassword.BYTES], readOnlyFlag(request.readOnly()))));
   }
 
-  private void attach(
-      long id, int timeoutMs, @Nullable Boolean readOnly, SingleUseRequestResponder reply) {
+  private void attach(long id, int timeoutMs, @Nullable Boolean readOnly, ResponseSlot reply) {
     SessionTrackerEntry session = ensemble.sessions().find(id);
     if (session == null) {
       reply.close(); // Another connection has closed this session in the meantime.
@@ -188,5 +185,4 @@ final class ConnectRequestHandler {
   private static ZkOutgoingFrame frame(Connect.Response response) {
     return response::write;
   }
-
 }

@@ -25,11 +25,11 @@ public final class IdleConnectionReaper {
    */
   private static final int GRACE_TICKS = 2;
 
-  private final ZkServerConnectionRegistry clients;
+  private final ZkConnectionRegistry clients;
   private final int tickMs;
 
   /** Creates the idle connection reaper, which does nothing until {@link #start} is called. */
-  public IdleConnectionReaper(ZkServerConnectionRegistry clients, int tickMs) {
+  public IdleConnectionReaper(ZkConnectionRegistry clients, int tickMs) {
     this.clients = clients;
     this.tickMs = tickMs;
   }
@@ -42,8 +42,8 @@ public final class IdleConnectionReaper {
   }
 
   private void closeIdleConnections() {
-    List<ZkServerConnectionState> idle = new ArrayList<>();
-    for (ZkServerConnectionState client : clients.all()) {
+    List<ZkServerCnxn> idle = new ArrayList<>();
+    for (ZkServerCnxn client : clients.all()) {
       SessionTrackerEntry session = client.session();
       long idleMs = (long) tickMs * (client.stats().onTick() - GRACE_TICKS);
       if (session != null && idleMs >= session.timeoutMs()) {
@@ -56,7 +56,7 @@ public final class IdleConnectionReaper {
         idle.add(client);
       }
     }
-    idle.forEach(ZkServerConnectionState::disconnect);
+    idle.forEach(ZkServerCnxn::disconnect);
     start();
   }
 }

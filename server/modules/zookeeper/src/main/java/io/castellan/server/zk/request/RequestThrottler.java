@@ -21,8 +21,7 @@ final class RequestThrottler {
   private int inFlight;
   private boolean dispatching;
 
-  private record QueuedRequest(
-      ZkServerConnectionState client, ZkClientRequest request, long enqueuedNanos) {
+  private record QueuedRequest(ZkServerCnxn client, ZkClientRequest request, long enqueuedNanos) {
     long waitedMs(long nowNanos) {
       return TimeUnit.NANOSECONDS.toMillis(nowNanos - enqueuedNanos);
     }
@@ -34,7 +33,7 @@ final class RequestThrottler {
   }
 
   /** Dispatches the request, or queues it if the limit on in-flight requests has been reached. */
-  void onRequest(ZkServerConnectionState client, ZkClientRequest request, long nowNanos) {
+  void onRequest(ZkServerCnxn client, ZkClientRequest request, long nowNanos) {
     if (config.maxUnderWay() <= 0) {
       client.dispatch(request);
       return;

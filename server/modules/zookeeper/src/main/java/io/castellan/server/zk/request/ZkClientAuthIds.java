@@ -29,11 +29,11 @@ final class ZkClientAuthIds {
     LIMIT_EXCEEDED
   }
 
-  private final ZkSessionAndAuthConfig config;
+  private final ZkSessionConfig config;
   private final String ip;
   private List<Id> ids;
 
-  ZkClientAuthIds(ZkSessionAndAuthConfig config, String ip) {
+  ZkClientAuthIds(ZkSessionConfig config, String ip) {
     this.config = config;
     this.ip = ip;
     this.ids = List.of(new Id(IpAuthScheme.NAME, ip));

@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request;
 
-import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.OpCode;
 import io.castellan.zk.protocol.data.Acl;
@@ -26,7 +26,7 @@ public record ZkClientRequest(
     OpCode op,
     ZkRequestHandler<?> handler,
     Object body,
-    SingleUseRequestResponder reply,
+    ResponseSlot reply,
     int bytes,
     long heapBytes,
     long arrivedNanos) {
@@ -44,7 +44,7 @@ public record ZkClientRequest(
       OpCode op,
       ZkRequestHandler<?> handler,
       Object body,
-      SingleUseRequestResponder reply,
+      ResponseSlot reply,
       int bytes,
       long arrivedNanos) {
     this(xid, op, handler, body, reply, bytes, heapBytes(op, handler, body, bytes), arrivedNanos);

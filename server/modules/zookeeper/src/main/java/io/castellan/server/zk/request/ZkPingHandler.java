@@ -19,7 +19,7 @@ public final class ZkPingHandler implements ZkReadRequestHandler<NoBody> {
   }
 
   @Override
-  public ZkResponseBody handle(NoBody request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(NoBody request, ZkServerCnxn client) {
     return ZkResponseBody.EMPTY;
   }
 }

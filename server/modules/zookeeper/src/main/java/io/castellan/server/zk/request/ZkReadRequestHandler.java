@@ -7,5 +7,5 @@ package io.castellan.server.zk.request;
  */
 public non-sealed interface ZkReadRequestHandler<R> extends ZkRequestHandler<R> {
   /** Computes the response from the current data tree. Called on the ensemble lane. */
-  ZkResponseBody handle(R request, ZkServerConnectionState client);
+  ZkResponseBody handle(R request, ZkServerCnxn client);
 }

@@ -45,7 +45,7 @@ public enum ZkRejectedRequestHandler implements ZkReadRequestHandler<NoBody> {
   }
 
   @Override
-  public ZkResponseBody handle(NoBody request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(NoBody request, ZkServerCnxn client) {
     return ZkResponseBody.error(error);
   }
 }

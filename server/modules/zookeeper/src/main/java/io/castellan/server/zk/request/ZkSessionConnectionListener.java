@@ -8,15 +8,15 @@ public interface ZkSessionConnectionListener {
   ZkSessionConnectionListener NONE =
       new ZkSessionConnectionListener() {
         @Override
-        public void onAttached(ZkServerConnectionState client, SessionTrackerEntry session) {}
+        public void onAttached(ZkServerCnxn client, SessionTrackerEntry session) {}
 
         @Override
-        public void onDetached(ZkServerConnectionState client, SessionTrackerEntry session) {}
+        public void onDetached(ZkServerCnxn client, SessionTrackerEntry session) {}
       };
 
   /** Called when a connection has created or resumed a session. */
-  void onAttached(ZkServerConnectionState client, SessionTrackerEntry session);
+  void onAttached(ZkServerCnxn client, SessionTrackerEntry session);
 
   /** Called when a connection with a session has closed or is about to close. */
-  void onDetached(ZkServerConnectionState client, SessionTrackerEntry session);
+  void onDetached(ZkServerCnxn client, SessionTrackerEntry session);
 }

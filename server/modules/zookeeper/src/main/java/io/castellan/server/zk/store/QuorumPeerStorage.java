@@ -80,7 +80,7 @@ public final class QuorumPeerStorage {
    */
   public void truncate(long zxid, ZnodeTree tree) {
     TxnLogTruncator.truncate(layout, zxid, config.maxLengthBytes());
-    new ZkDataRecovery(layout, config, nanoTime).recover(new DigestVerifyingDataTreeLoader(tree));
+    new ZkDataRecovery(layout, config, nanoTime).recover(new DataTreeLoader(tree));
     recoveryFiles.rescan(layout, tree.lastZxid());
     boolean isEpochStart = zxid == Zxid.first(Zxid.epoch(zxid));
     if (tree.lastZxid() != zxid && !isEpochStart) {

@@ -74,7 +74,7 @@ public final class SnapshotAndLogPurger {
   private static int firstToKeep(List<ZkDataDirLayout.ZxidFile> snapshots, int keepCount) {
     int validCount = 0;
     for (int i = snapshots.size() - 1; i > 0; i--) {
-      if (IncompleteZkSnapshotDetector.problem(snapshots.get(i).path()) == null
+      if (IncompleteSnapshotDetector.problem(snapshots.get(i).path()) == null
           && ++validCount == keepCount) {
         return i;
       }

@@ -25,7 +25,7 @@ final class TxnLogReplayer {
   private static final int CHUNK_BYTES = 1 << 18;
   private static final int EPOCH_SHIFT = 32;
 
-  private final SnapshotAndTxnVisitor visitor;
+  private final RecoveryVisitor visitor;
   private final int maxLengthBytes;
   private final LongSupplier nanoTime;
   private long lastZxid;
@@ -34,7 +34,7 @@ final class TxnLogReplayer {
   private @Nullable Path previousFile;
 
   TxnLogReplayer(
-      SnapshotAndTxnVisitor visitor, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
+      RecoveryVisitor visitor, int maxLengthBytes, long snapshotZxid, LongSupplier nanoTime) {
     this.visitor = visitor;
     this.maxLengthBytes = maxLengthBytes;
     this.lastZxid = snapshotZxid;

@@ -15,8 +15,8 @@ import org.xerial.snappy.Snappy;
  */
 final class ValidatingSnappyInputStream extends InputStream {
   /**
-   * The size of the stream header: the magic, which {@link IncompleteZkSnapshotDetector} checks,
-   * and two version numbers.
+   * The size of the stream header: the magic, which {@link IncompleteSnapshotDetector} checks, and
+   * two version numbers.
    */
   private static final int HEADER_BYTES = 16;
 

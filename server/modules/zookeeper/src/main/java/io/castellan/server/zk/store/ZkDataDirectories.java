@@ -151,7 +151,7 @@ public final class ZkDataDirectories implements AutoCloseable {
     ZkRecoveryConfig config = new ZkRecoveryConfig(MAX_RECORD_BYTES, disk.trustEmptySnapshot());
     ZkDataRecovery.Result recovered =
         new ZkDataRecovery(layout, config, clock::nanoTime)
-            .recover(new DigestVerifyingDataTreeLoader(tree, onReplayed));
+            .recover(new DataTreeLoader(tree, onReplayed));
     metrics.onRecovered(recovered.snapshotMs(), recovered.replayMs(), recovered.replayedCount());
     if (recovered.snapshot() == null && recovered.replayedCount() == 0) {
       if (!disk.createDatabase() && !layout.mayBeEmpty()) {
@@ -251,8 +251,8 @@ public final class ZkDataDirectories implements AutoCloseable {
   public void load(Path file, ZnodeTree tree) {
     Path renamed =
         file.resolveSibling(
-            file.getFileName() + IncompleteZkSnapshotDetector.detectCompression(file).suffix());
-    DigestVerifyingDataTreeLoader loader = new DigestVerifyingDataTreeLoader(tree);
+            file.getFileName() + IncompleteSnapshotDetector.detectCompression(file).suffix());
+    DataTreeLoader loader = new DataTreeLoader(tree);
     DurableFileOps.rename(file, renamed);
     try {
       ZkSnapshotReader.read(

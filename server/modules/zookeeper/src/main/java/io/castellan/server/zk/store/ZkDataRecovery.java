@@ -60,7 +60,7 @@ public final class ZkDataRecovery {
    * @throws StorageException if the data directory cannot be read, or transactions are corrupt or
    *     missing; the message gives the file and position
    */
-  public Result recover(SnapshotAndTxnVisitor visitor) {
+  public Result recover(RecoveryVisitor visitor) {
     long startNanos = nanoTime.getAsLong();
     layout.deleteUnfinished();
     ZkDataDirLayout.@Nullable ZxidFile snapshot = loadSnapshot(visitor);
@@ -105,7 +105,7 @@ public final class ZkDataRecovery {
     }
   }
 
-  private ZkDataDirLayout.@Nullable ZxidFile loadSnapshot(SnapshotAndTxnVisitor visitor) {
+  private ZkDataDirLayout.@Nullable ZxidFile loadSnapshot(RecoveryVisitor visitor) {
     List<ZkDataDirLayout.ZxidFile> snapshots = layout.snapshots();
     int tried = 0;
     for (int i = snapshots.size() - 1; i >= 0 && tried < MAX_SNAPSHOTS_TRIED; i--, tried++) {

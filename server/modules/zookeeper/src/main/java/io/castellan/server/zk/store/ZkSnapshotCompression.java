@@ -1,6 +1,6 @@
 package io.castellan.server.zk.store;
 
-import io.castellan.server.storage.BundledNativeLibraryLoader;
+import io.castellan.server.storage.NativeLibraries;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -53,7 +53,7 @@ public enum ZkSnapshotCompression {
       case NONE -> in;
       case GZ -> new GZIPInputStream(in, BUFFER_BYTES);
       case SNAPPY -> {
-        BundledNativeLibraryLoader.requireSnappy();
+        NativeLibraries.requireSnappy();
         yield new ValidatingSnappyInputStream(in);
       }
     };
@@ -64,7 +64,7 @@ public enum ZkSnapshotCompression {
       case NONE -> out;
       case GZ -> new GZIPOutputStream(out, BUFFER_BYTES);
       case SNAPPY -> {
-        BundledNativeLibraryLoader.requireSnappy();
+        NativeLibraries.requireSnappy();
         yield new SnappyOutputStream(out);
       }
     };

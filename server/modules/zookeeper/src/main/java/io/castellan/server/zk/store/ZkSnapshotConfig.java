@@ -1,7 +1,7 @@
 package io.castellan.server.zk.store;
 
 import io.castellan.server.config.ZooDisk;
-import io.castellan.server.storage.BundledNativeLibraryLoader;
+import io.castellan.server.storage.NativeLibraries;
 import io.castellan.server.storage.NativeLibraryException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -61,7 +61,7 @@ public record ZkSnapshotConfig(
     }
     if (compression == ZkSnapshotCompression.SNAPPY) {
       try {
-        BundledNativeLibraryLoader.requireSnappy();
+        NativeLibraries.requireSnappy();
       } catch (NativeLibraryException e) {
         log.warn("Snapshots are written uncompressed, because the snappy library cannot be loaded");
         compression = ZkSnapshotCompression.NONE;

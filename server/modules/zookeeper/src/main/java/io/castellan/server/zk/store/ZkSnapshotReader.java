@@ -36,7 +36,7 @@ public final class ZkSnapshotReader {
   private static final int CLOCK_CHECK_INTERVAL = 1024;
 
   private final ZkSnapshotJuteDecoder in;
-  private final SnapshotAndTxnVisitor visitor;
+  private final RecoveryVisitor visitor;
   private final Path file;
   private final long snapshotZxid;
   private final LongSupplier nanoTime;
@@ -46,7 +46,7 @@ public final class ZkSnapshotReader {
 
   private ZkSnapshotReader(
       ZkSnapshotJuteDecoder in,
-      SnapshotAndTxnVisitor visitor,
+      RecoveryVisitor visitor,
       ZkDataDirLayout.ZxidFile file,
       LongSupplier nanoTime) {
     this.in = in;
@@ -70,12 +70,12 @@ public final class ZkSnapshotReader {
    */
   public static void read(
       ZkDataDirLayout.ZxidFile file,
-      SnapshotAndTxnVisitor visitor,
+      RecoveryVisitor visitor,
       int maxLengthBytes,
       LongSupplier nanoTime) {
     Path path = file.path();
     ZkSnapshotCompression compression = compressionOf(path);
-    String problem = IncompleteZkSnapshotDetector.problem(path);
+    String problem = IncompleteSnapshotDetector.problem(path);
     if (problem != null) {
       throw new JuteException(problem);
     }

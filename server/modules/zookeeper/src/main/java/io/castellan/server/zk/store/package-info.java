@@ -3,9 +3,9 @@
  * ZooKeeper's, so a data directory can move between the two servers in either direction.
  *
  * <p>{@link io.castellan.server.zk.store.ZkDataDirectories} is the entry point. The readers and
- * writers do not depend on the data tree: {@link
- * io.castellan.server.zk.store.SnapshotAndTxnVisitor} receives what is read, and {@link
- * io.castellan.server.zk.store.ZkDatabaseSnapshot} supplies what is written.
+ * writers do not depend on the data tree: {@link io.castellan.server.zk.store.RecoveryVisitor}
+ * receives what is read, and {@link io.castellan.server.zk.store.ZkDatabaseSnapshot} supplies what
+ * is written.
  *
  * <p><b>Finding the end of a log.</b> The format does not record what was fsynced. Zeros, a short
  * entry, an impossible length or a missing end byte are treated as the torn tail of an

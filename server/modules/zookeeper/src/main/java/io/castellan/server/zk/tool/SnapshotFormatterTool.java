@@ -73,7 +73,6 @@ public final class SnapshotFormatterTool {
     return nodes[0];
   }
 
-
   /**
    * Reads a snapshot into a visitor.
    *

@@ -1,11 +1,11 @@
 package io.castellan.server.zk.tool;
 
-import io.castellan.server.zk.store.SnapshotAndTxnVisitor;
+import io.castellan.server.zk.store.RecoveryVisitor;
 import io.castellan.zk.protocol.txn.LoggedTxn;
 import io.castellan.zk.protocol.txn.TxnDigest;
 
 /** A visitor that streams over the sessions and nodes of one snapshot without building a tree. */
-interface SnapshotZnodeVisitor extends SnapshotAndTxnVisitor {
+interface SnapshotZnodeVisitor extends RecoveryVisitor {
   @Override
   default void beginLoad(long zxid) {}
 

@@ -1,7 +1,7 @@
 package io.castellan.server.zk.tool;
 
-import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.OpCode;
+import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.jute.JuteException;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.jute.JuteWriter;
@@ -65,17 +65,11 @@ final class TxnLogEntryFormatter {
 
   private static String text(Txn txn) {
     if (txn instanceof CreateTxn t) {
-      return commas(
-          t.path(),
-          text(t.data()),
-          lines(t.acl()),
-          t.ephemeral(),
-          t.parentCversion());
+      return commas(t.path(), text(t.data()), lines(t.acl()), t.ephemeral(), t.parentCversion());
     } else if (txn instanceof CreateContainerTxn t) {
       return commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion());
     } else if (txn instanceof CreateTtlTxn t) {
-      return commas(
-          t.path(), text(t.data()), lines(t.acl()), t.parentCversion(), t.ttlMs());
+      return commas(t.path(), text(t.data()), lines(t.acl()), t.parentCversion(), t.ttlMs());
     } else if (txn instanceof SetDataTxn t) {
       return commas(t.path(), text(t.data()), t.version());
     } else if (txn instanceof DeleteTxn t) {
@@ -89,9 +83,7 @@ final class TxnLogEntryFormatter {
       return Integer.toString(t.timeoutMs());
     } else if (txn instanceof CloseSessionTxn t) {
       List<String> paths = t.pathsToDelete();
-      return paths == null
-          ? ""
-          : vector(paths.stream().map(TxnLogEntryFormatter::quote).toList());
+      return paths == null ? "" : vector(paths.stream().map(TxnLogEntryFormatter::quote).toList());
     } else if (txn instanceof ErrorTxn t) {
       return Integer.toString(t.err());
     } else if (txn instanceof MultiTxn t) {
@@ -175,5 +167,4 @@ final class TxnLogEntryFormatter {
   private static String fields(Acl acl) {
     return acl.perms() + ",s{" + quote(acl.id().scheme()) + "," + quote(acl.id().id()) + "}";
   }
-
 }

@@ -3,7 +3,7 @@ package io.castellan.server.zk.tree;
 /**
  * A compact representation of a persistent znode that has never had a child and whose data and ACL
  * were never changed. Most znodes in a large tree qualify. Their whole stat can be derived from one
- * zxid and one timestamp, whereas a {@link ZnodeWithAllStatFields} has eleven fields.
+ * zxid and one timestamp, whereas a {@link FullZnode} has eleven fields.
  */
 final class CompactZnode extends Znode {
   private final long zxid;

@@ -76,8 +76,7 @@ public final class DataTreeEditor {
       advanceParentCounters(ancestors, parentPath, parentCversion, zxid);
       return false;
     }
-    Znode.Builder builder =
-        Znode.builder(CompactZnodeNameEncoding.of(path, nameStart, path.length()));
+    Znode.Builder builder = Znode.builder(ZnodeNames.of(path, nameStart, path.length()));
     builder.data = data;
     builder.acl = acl;
     builder.czxid = zxid;
@@ -215,7 +214,7 @@ public final class DataTreeEditor {
     }
     Znode parent = ancestors[ancestors.length - 1];
     Znode.Builder builder =
-        Znode.builder(CompactZnodeNameEncoding.of(path, path.lastIndexOf('/') + 1, path.length()));
+        Znode.builder(ZnodeNames.of(path, path.lastIndexOf('/') + 1, path.length()));
     builder.data = data;
     builder.acl = acl;
     builder.stat(stat);
@@ -274,7 +273,7 @@ public final class DataTreeEditor {
   }
 
   private Znode withChildren(Znode parent, String path, ZnodeChildren children) {
-    if (parent instanceof ZnodeWithAllStatFields full) {
+    if (parent instanceof FullZnode full) {
       return full.withChildren(children);
     }
     Znode.Builder builder = parent.toBuilder();
@@ -321,9 +320,9 @@ public final class DataTreeEditor {
   private static Znode copyPathToRoot(Znode[] ancestors, Znode newLast) {
     Znode node = newLast;
     for (int i = ancestors.length - 2; i >= 0; i--) {
-      ZnodeWithAllStatFields parent =
-          // The cast is safe, because a znode with a child is always a ZnodeWithAllStatFields.
-          (ZnodeWithAllStatFields) ancestors[i];
+      FullZnode parent =
+          // The cast is safe, because a znode with a child is always a FullZnode.
+          (FullZnode) ancestors[i];
       node = parent.withChildren(parent.children().with(node));
     }
     return node;

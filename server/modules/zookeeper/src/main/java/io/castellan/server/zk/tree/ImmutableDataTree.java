@@ -77,7 +77,7 @@ public final class ImmutableDataTree {
 
   /** Returns a tree that has only the root. */
   static ImmutableDataTree rootOnly(DataTreeOptions options) {
-    Znode.Builder builder = Znode.builder(CompactZnodeNameEncoding.of("", 0, 0));
+    Znode.Builder builder = Znode.builder(ZnodeNames.of("", 0, 0));
     builder.data = NO_DATA;
     builder.acl = Acl.OPEN;
     Znode root = builder.build(ROOT, options);

@@ -61,7 +61,7 @@ final class SnapshotDataTreeBuilder {
   SnapshotDataTreeBuilder(DataTreeOptions options, BiConsumer<String, Znode> onNonPersistent) {
     this.options = options;
     this.onNonPersistent = onNonPersistent;
-    Znode.Builder root = Znode.builder(CompactZnodeNameEncoding.of("", 0, 0));
+    Znode.Builder root = Znode.builder(ZnodeNames.of("", 0, 0));
     root.data = ImmutableDataTree.NO_DATA;
     root.acl = Acl.OPEN;
     open.add(new OpenZnode("", root));
@@ -87,8 +87,7 @@ final class SnapshotDataTreeBuilder {
       put(build(), path, data, acl, stat);
       return;
     }
-    Znode.Builder builder =
-        Znode.builder(CompactZnodeNameEncoding.of(path, nameStart, path.length()));
+    Znode.Builder builder = Znode.builder(ZnodeNames.of(path, nameStart, path.length()));
     builder.data = data;
     builder.acl = acl;
     builder.stat(stat);
@@ -179,7 +178,7 @@ final class SnapshotDataTreeBuilder {
     ephemeralBytes += node.isEphemeral() ? bytes : 0;
     digest +=
         Integer.toUnsignedLong(
-            node instanceof ZnodeWithAllStatFields full
+            node instanceof FullZnode full
                 ? full.digest(path, options)
                 : DataTreeDigest.of(path, finished.builder, options));
     notifyIfNonPersistent(path, node);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The data array is shared with readers and must never be modified.
  */
-public abstract sealed class Znode permits CompactZnode, ZnodeWithAllStatFields {
+public abstract sealed class Znode permits CompactZnode, FullZnode {
   private final byte[] name;
   private final byte @Nullable [] data;
   private final List<Acl> acl;
@@ -34,13 +34,10 @@ public abstract sealed class Znode permits CompactZnode, ZnodeWithAllStatFields 
    * string.
    */
   public final String name() {
-    return CompactZnodeNameEncoding.decode(name);
+    return ZnodeNames.decode(name);
   }
 
-  /**
-   * Returns the name as encoded by {@link CompactZnodeNameEncoding}. The array must not be
-   * modified.
-   */
+  /** Returns the name as encoded by {@link ZnodeNames}. The array must not be modified. */
   final byte[] nameBytes() {
     return name;
   }
@@ -167,7 +164,7 @@ public abstract sealed class Znode permits CompactZnode, ZnodeWithAllStatFields 
   /**
    * Returns a builder for a new znode without children.
    *
-   * @param name the name as encoded by {@link CompactZnodeNameEncoding}
+   * @param name the name as encoded by {@link ZnodeNames}
    */
   static Builder builder(byte[] name) {
     return new Builder(name);
@@ -231,7 +228,7 @@ public abstract sealed class Znode permits CompactZnode, ZnodeWithAllStatFields 
     Znode build(String path, DataTreeOptions options) {
       return CompactZnode.canRepresent(this)
           ? new CompactZnode(this)
-          : new ZnodeWithAllStatFields(
+          : new FullZnode(
               this, ZnodeType.of(ephemeralOwner, options), DataTreeDigest.of(path, this, options));
     }
   }

@@ -79,14 +79,14 @@ public final class ZnodeChildren {
 
   /** Returns the child whose name is the given range of {@code path}, or null. */
   @Nullable Znode find(String path, int from, int end) {
-    Object slot = slot(CompactZnodeNameEncoding.hash(path, from, end));
+    Object slot = slot(ZnodeNames.hash(path, from, end));
     if (slot instanceof Znode node) {
-      return CompactZnodeNameEncoding.matches(node.nameBytes(), path, from, end) ? node : null;
+      return ZnodeNames.matches(node.nameBytes(), path, from, end) ? node : null;
     }
     return slot == null
         ? null
         : ZnodeHashCollisionBucket.find(
-            (ZnodeHashCollisionBucket) slot, CompactZnodeNameEncoding.of(path, from, end));
+            (ZnodeHashCollisionBucket) slot, ZnodeNames.of(path, from, end));
   }
 
   private @Nullable Znode findSameName(Znode target, int hash) {
@@ -119,12 +119,12 @@ public final class ZnodeChildren {
   }
 
   private static boolean sameName(Znode first, Znode second) {
-    return CompactZnodeNameEncoding.equal(first.nameBytes(), second.nameBytes());
+    return ZnodeNames.equal(first.nameBytes(), second.nameBytes());
   }
 
   /** Returns a copy with {@code node} added, replacing any child with the same name. */
   ZnodeChildren with(Znode node) {
-    int hash = CompactZnodeNameEncoding.hash(node.nameBytes());
+    int hash = ZnodeNames.hash(node.nameBytes());
     Znode replaced = findSameName(node, hash);
     Branch changed = root.with(node, hash, 0);
     return new ZnodeChildren(
@@ -136,7 +136,7 @@ public final class ZnodeChildren {
 
   /** Returns a copy without the child that has the given znode's name. */
   ZnodeChildren without(Znode node) {
-    int hash = CompactZnodeNameEncoding.hash(node.nameBytes());
+    int hash = ZnodeNames.hash(node.nameBytes());
     Znode removed = findSameName(node, hash);
     if (removed == null) {
       return this;
@@ -213,7 +213,7 @@ public final class ZnodeChildren {
   }
 
   private static int bucket(byte[] name, int mask) {
-    int hash = CompactZnodeNameEncoding.hash(name);
+    int hash = ZnodeNames.hash(name);
     return (hash ^ hash >>> 16) & mask;
   }
 
@@ -272,7 +272,7 @@ public final class ZnodeChildren {
           return ZnodeHashCollisionBucket.with(ZnodeHashCollisionBucket.of(other), node);
         }
         return new Branch(0, new Object[0])
-            .with(other, CompactZnodeNameEncoding.hash(other.nameBytes()), shift)
+            .with(other, ZnodeNames.hash(other.nameBytes()), shift)
             .with(node, hash, shift);
       }
       return ZnodeHashCollisionBucket.with((ZnodeHashCollisionBucket) slot, node);

@@ -18,7 +18,7 @@ final class ZnodeChildrenTrieBuilder {
     Znode[] from = nodes.toArray(Znode[]::new);
     int[] hashes = new int[from.length];
     for (int i = 0; i < from.length; i++) {
-      hashes[i] = CompactZnodeNameEncoding.hash(from[i].nameBytes());
+      hashes[i] = ZnodeNames.hash(from[i].nameBytes());
     }
     ZnodeChildrenTrieBuilder builder = new ZnodeChildrenTrieBuilder();
     ZnodeChildren.Branch root =

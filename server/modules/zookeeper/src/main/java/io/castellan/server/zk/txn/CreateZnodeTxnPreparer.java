@@ -1,6 +1,5 @@
 package io.castellan.server.zk.txn;
 
-import java.util.Locale;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.server.zk.tree.ZnodePathValidator;
@@ -17,6 +16,7 @@ import io.castellan.zk.protocol.txn.CreateTxn;
 import io.castellan.zk.protocol.txn.ErrorTxn;
 import io.castellan.zk.protocol.txn.Txn;
 import java.util.List;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,7 +42,7 @@ final class CreateZnodeTxnPreparer {
    * @param ttlMs the time to live, or null if the request has no such field
    */
   Txn create(
-      ZkTxnPreparationState context,
+      PrepareContext context,
       String requestedPath,
       byte @Nullable [] data,
       List<Acl> requestedAcl,
@@ -113,7 +113,7 @@ final class CreateZnodeTxnPreparer {
   }
 
   private static KeeperError checkMode(
-      ZkTxnPreparationState context, @Nullable CreateMode mode, @Nullable Long ttlMs) {
+      PrepareContext context, @Nullable CreateMode mode, @Nullable Long ttlMs) {
     if (mode == null) {
       return KeeperError.BAD_ARGUMENTS;
     }

@@ -24,7 +24,7 @@ final class DeleteZnodeTxnPreparer {
   }
 
   /** Prepares a client's delete request. */
-  Txn delete(ZkTxnPreparationState context, Delete.Request request) {
+  Txn delete(PrepareContext context, Delete.Request request) {
     KeeperError sessionError = sessions.check(context.request().sessionId());
     if (sessionError != KeeperError.OK) {
       return ErrorTxn.of(sessionError);
@@ -60,7 +60,7 @@ final class DeleteZnodeTxnPreparer {
    * Prepares the transaction with which the server automatically deletes an empty container znode
    * or an expired TTL znode.
    */
-  static Txn deleteContainer(ZkTxnPreparationState context, String path) {
+  static Txn deleteContainer(PrepareContext context, String path) {
     if (!isDeletable(path)) {
       return ErrorTxn.of(KeeperError.BAD_ARGUMENTS);
     }

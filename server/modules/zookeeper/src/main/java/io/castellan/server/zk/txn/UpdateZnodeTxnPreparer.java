@@ -44,7 +44,7 @@ final class UpdateZnodeTxnPreparer {
     return expectedVersion == ANY_VERSION || expectedVersion == version;
   }
 
-  Txn setData(ZkTxnPreparationState context, SetData.Request request) {
+  Txn setData(PrepareContext context, SetData.Request request) {
     KeeperError error = checkSessionAndPath(context, request.path());
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
@@ -67,7 +67,7 @@ final class UpdateZnodeTxnPreparer {
     return new SetDataTxn(request.path(), data, node.version() + 1);
   }
 
-  Txn setAcl(ZkTxnPreparationState context, SetAcl.Request request) {
+  Txn setAcl(PrepareContext context, SetAcl.Request request) {
     KeeperError error = checkSessionAndPath(context, request.path());
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
@@ -89,7 +89,7 @@ final class UpdateZnodeTxnPreparer {
     return new SetAclTxn(request.path(), resolved.acl(), node.aversion() + 1);
   }
 
-  Txn check(ZkTxnPreparationState context, Check.Request request) {
+  Txn check(PrepareContext context, Check.Request request) {
     KeeperError error = checkSessionAndPath(context, request.path());
     if (error != KeeperError.OK) {
       return ErrorTxn.of(error);
@@ -111,8 +111,7 @@ final class UpdateZnodeTxnPreparer {
    * Prepares the transaction of a reconfig request. The client needs WRITE permission on {@code
    * /zookeeper/config}, which is checked after the request has been validated.
    */
-  Txn reconfig(
-      ZkTxnPreparationState context, Reconfig.Request request, ReconfigValidator validator) {
+  Txn reconfig(PrepareContext context, Reconfig.Request request, ReconfigValidator validator) {
     KeeperError sessionError = sessions.check(context.request().sessionId());
     if (sessionError != KeeperError.OK) {
       return ErrorTxn.of(sessionError);
@@ -132,7 +131,7 @@ final class UpdateZnodeTxnPreparer {
     return new SetDataTxn(ImmutableDataTree.CONFIG, config, ANY_VERSION);
   }
 
-  private KeeperError checkSessionAndPath(ZkTxnPreparationState context, String path) {
+  private KeeperError checkSessionAndPath(PrepareContext context, String path) {
     KeeperError sessionError = sessions.check(context.request().sessionId());
     if (sessionError != KeeperError.OK) {
       return sessionError;

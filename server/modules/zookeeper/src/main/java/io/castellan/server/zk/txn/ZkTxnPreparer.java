@@ -96,8 +96,7 @@ public final class ZkTxnPreparer {
   public PreparedZkTxn prepare(
       ZkWriteRequest request, OutstandingZnodeChanges pending, long zxid, long timeMs) {
     DataTreeEditor editor = new DataTreeEditor(pending.image());
-    ZkTxnPreparationState context =
-        new ZkTxnPreparationState(request, pending, editor, zxid, timeMs);
+    PrepareContext context = new PrepareContext(request, pending, editor, zxid, timeMs);
     Txn txn = prepareOrFail(context);
     DataTreeEditor.EditResult result;
     if (hasFailed(txn)) {
@@ -120,7 +119,7 @@ public final class ZkTxnPreparer {
    * data tree. Exceptions from createSession and closeSession are rethrown, because the session
    * table might no longer match the log.
    */
-  private Txn prepareOrFail(ZkTxnPreparationState context) {
+  private Txn prepareOrFail(PrepareContext context) {
     ZkWriteRequest request = context.request();
     try {
       return request.body() instanceof Multi.Request multi
@@ -148,7 +147,7 @@ public final class ZkTxnPreparer {
             && multi.parts().stream().anyMatch(part -> part.txn() instanceof ErrorTxn));
   }
 
-  private Txn prepareOperation(ZkTxnPreparationState context, OpCode op, Object body) {
+  private Txn prepareOperation(PrepareContext context, OpCode op, Object body) {
     ImmutableDataTree before = context.image();
     Txn txn = buildTxn(context, op, body);
     DataTreeTxnApplier.apply(
@@ -162,7 +161,7 @@ public final class ZkTxnPreparer {
         : ErrorTxn.of(KeeperError.SYSTEM_ERROR);
   }
 
-  private Txn buildTxn(ZkTxnPreparationState context, OpCode op, Object body) {
+  private Txn buildTxn(PrepareContext context, OpCode op, Object body) {
     if (body instanceof Create.Request create) {
       return createPreparer.create(
           context, create.path(), create.data(), create.acl(), create.flags(), op, null);
@@ -194,7 +193,7 @@ public final class ZkTxnPreparer {
         "Cannot prepare a transaction for " + op + ", which is not a write operation");
   }
 
-  private Txn prepareMulti(ZkTxnPreparationState context, List<Multi.Part> parts) {
+  private Txn prepareMulti(PrepareContext context, List<Multi.Part> parts) {
     if (parts.size() > config.limits().maxMultiOps()) {
       log.warn(
           "Rejected a multi with too many operations; split it or raise -D{} operations={} limit={}"
@@ -262,7 +261,7 @@ public final class ZkTxnPreparer {
     return new MultiTxn.Part(OpCode.ERROR.code(), error);
   }
 
-  private Txn closeSession(ZkTxnPreparationState context) {
+  private Txn closeSession(PrepareContext context) {
     List<String> paths = context.pending().ephemeralsOf(context.request().sessionId());
     // Delete the session's ephemeral znodes here, including those whose create is not yet
     // committed. Applying the closeSession transaction alone could miss the uncommitted ones,

@@ -35,7 +35,7 @@ final class ZkWriteAclChecker {
     return cache.allows(acl, permission, identities);
   }
 
-  ZkAclChecker.ResolvedAcl resolve(List<Acl> requested, ZkTxnPreparationState context) {
+  ZkAclChecker.ResolvedAcl resolve(List<Acl> requested, PrepareContext context) {
     ZkAclChecker.ResolvedAcl resolved =
         aclChecker.resolve(requested, context.identities(), maxExpansionBytes - expansionBytes);
     expansionBytes += resolved.expansionBytes();

@@ -47,7 +47,7 @@ final class ZnodeLimiter {
    * Returns whether there is room for an operation that has changed {@code before} into the
    * context's tree.
    */
-  boolean admits(ZkTxnPreparationState context, ImmutableDataTree before, Txn txn) {
+  boolean admits(PrepareContext context, ImmutableDataTree before, Txn txn) {
     if (txn instanceof CreateTxn create) {
       return admitsCreate(context, before, create.path(), create.data());
     } else if (txn instanceof CreateContainerTxn create) {
@@ -72,15 +72,12 @@ final class ZnodeLimiter {
   }
 
   private boolean admitsCreate(
-      ZkTxnPreparationState context,
-      ImmutableDataTree before,
-      String path,
-      byte @Nullable [] data) {
+      PrepareContext context, ImmutableDataTree before, String path, byte @Nullable [] data) {
     return admits(context, before, path, 0, () -> Priority.ofCreate(path, data));
   }
 
   private boolean admits(
-      ZkTxnPreparationState context,
+      PrepareContext context,
       ImmutableDataTree before,
       String path,
       long heldBytes,

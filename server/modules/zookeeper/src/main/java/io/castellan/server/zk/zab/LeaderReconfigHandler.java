@@ -87,7 +87,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * this method proposes the same config again, with the first zxid of the new epoch as its
    * version.
    */
-  void onEpoch(long epoch, List<ZabStateMachineAction> actions) {
+  void onEpoch(long epoch, List<ZabAction> actions) {
     if (quorumConfig.lastSeen().version() == 0) {
       propose(quorumConfig.active().at(Zxid.first(epoch)), actions);
     }
@@ -133,15 +133,15 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * Records the new config if the transaction is a reconfig. Called before the transaction is
    * proposed.
    */
-  void onPlanned(LoggedTxn txn, List<ZabStateMachineAction> actions) {
+  void onPlanned(LoggedTxn txn, List<ZabAction> actions) {
     if (LearnerReconfigHandler.isReconfig(txn)) {
       propose(LearnerReconfigHandler.membershipOf(txn), actions);
     }
   }
 
-  private void propose(Membership next, List<ZabStateMachineAction> actions) {
+  private void propose(Membership next, List<ZabAction> actions) {
     if (quorumConfig.propose(next)) {
-      actions.add(new ZabStateMachineAction.WriteNextConfig(next));
+      actions.add(new ZabAction.WriteNextConfig(next));
     }
   }
 
@@ -150,10 +150,7 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * committing and designates the voter with the highest acknowledged zxid as the next leader.
    */
   void onCommitted(
-      LoggedTxn txn,
-      OutstandingProposals proposals,
-      long nowMs,
-      List<ZabStateMachineAction> actions) {
+      LoggedTxn txn, OutstandingProposals proposals, long nowMs, List<ZabAction> actions) {
     long leader = serverId;
     boolean remainsLeader = activate(actions);
     proposals.setQuorumVerifier(quorumConfig.quorumVerifier());
@@ -169,11 +166,11 @@ final class LeaderReconfigHandler implements ReconfigValidator {
     }
     if (!learners.followers().isEmpty()) {
       ZabMessage message = new ZabMessage.CommitAndActivate(txn.zxid(), leader);
-      actions.add(new ZabStateMachineAction.Send(learners.followers(), message));
+      actions.add(new ZabAction.Send(learners.followers(), message));
     }
     if (!learners.observers().isEmpty()) {
       ZabMessage message = new ZabMessage.InformAndActivate(txn, leader);
-      actions.add(new ZabStateMachineAction.Send(learners.observers(), message));
+      actions.add(new ZabAction.Send(learners.observers(), message));
     }
   }
 
@@ -189,9 +186,9 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    *
    * @param timeoutMs how long to wait for the remaining learners
    */
-  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabStateMachineAction> actions) {
+  void switchLeaderIfDrained(long nowMs, long timeoutMs, List<ZabAction> actions) {
     if (hasResigned() && (learners.count() == 0 || nowMs - resignedMs > timeoutMs)) {
-      actions.add(new ZabStateMachineAction.SwitchLeader(successor));
+      actions.add(new ZabAction.SwitchLeader(successor));
     }
   }
 
@@ -201,11 +198,11 @@ final class LeaderReconfigHandler implements ReconfigValidator {
    * @return whether this server can remain leader, which requires it to be a voter with an
    *     unchanged address in the new config
    */
-  boolean activate(List<ZabStateMachineAction> actions) {
+  boolean activate(List<ZabAction> actions) {
     ServerLine previous = quorumConfig.active().find(serverId);
     Membership next = quorumConfig.lastSeen();
     if (quorumConfig.activate(next)) {
-      actions.add(new ZabStateMachineAction.ActivateConfig(next));
+      actions.add(new ZabAction.ActivateConfig(next));
     }
     ServerLine after = next.find(serverId);
     return previous != null && after != null && !after.observer() && after.leadsWhere(previous);

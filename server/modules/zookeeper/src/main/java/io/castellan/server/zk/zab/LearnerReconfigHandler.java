@@ -59,11 +59,11 @@ public final class LearnerReconfigHandler {
    * Persists the proposed config if the transaction is a reconfig. Called before the proposal is
    * logged.
    */
-  void onProposal(LoggedTxn txn, List<ZabStateMachineAction> actions) {
+  void onProposal(LoggedTxn txn, List<ZabAction> actions) {
     if (quorumConfig.isReconfigEnabled() && isReconfig(txn)) {
       Membership next = parseOrLeave(() -> membershipOf(txn), actions);
       if (next != null && quorumConfig.propose(next)) {
-        actions.add(new ZabStateMachineAction.WriteNextConfig(next));
+        actions.add(new ZabAction.WriteNextConfig(next));
       }
     }
   }
@@ -75,19 +75,19 @@ public final class LearnerReconfigHandler {
    * @param text the config, empty from a 3.4 leader
    * @return false if the config is invalid, in which case this learner leaves its role
    */
-  boolean onNewLeader(String text, List<ZabStateMachineAction> actions) {
+  boolean onNewLeader(String text, List<ZabAction> actions) {
     if (!quorumConfig.isReconfigEnabled() || text.isBlank()) {
       return true;
     }
     leaderConfig = parseOrLeave(() -> Membership.parseFromPeer(text), actions);
     if (leaderConfig != null && quorumConfig.replaceProposed(leaderConfig)) {
-      actions.add(new ZabStateMachineAction.WriteNextConfig(leaderConfig));
+      actions.add(new ZabAction.WriteNextConfig(leaderConfig));
     }
     return leaderConfig != null;
   }
 
   private static @Nullable Membership parseOrLeave(
-      Supplier<Membership> parser, List<ZabStateMachineAction> actions) {
+      Supplier<Membership> parser, List<ZabAction> actions) {
     try {
       Membership parsed = parser.get();
       if (parsed.canDecide()) {
@@ -95,8 +95,7 @@ public final class LearnerReconfigHandler {
       }
       throw new ConfigException("no quorum is possible with these voters");
     } catch (ConfigException e) {
-      actions.add(
-          new ZabStateMachineAction.LeaveRole("invalid config from the leader: " + e.getMessage()));
+      actions.add(new ZabAction.LeaveRole("invalid config from the leader: " + e.getMessage()));
       return null;
     }
   }
@@ -108,7 +107,7 @@ public final class LearnerReconfigHandler {
    * @param uncommitted the proposals that are not yet committed
    * @return false if the new config requires this learner to disconnect from the leader
    */
-  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabStateMachineAction> actions) {
+  boolean onEstablished(Collection<LoggedTxn> uncommitted, List<ZabAction> actions) {
     Membership next = leaderConfig;
     if (next == null || uncommitted.stream().anyMatch(txn -> txn.zxid() == next.version())) {
       return true;
@@ -121,8 +120,7 @@ public final class LearnerReconfigHandler {
           || leaderLine.observer()
           || hasLeaderMoved(before, leaderLine)) {
         actions.add(
-            new ZabStateMachineAction.LeaveRole(
-                "a new config changed the leader or this server's role"));
+            new ZabAction.LeaveRole("a new config changed the leader or this server's role"));
         return false;
       }
     }
@@ -136,9 +134,8 @@ public final class LearnerReconfigHandler {
    * @param applyActions the actions that apply the transaction to the data tree
    * @return all actions to execute, in order
    */
-  List<ZabStateMachineAction> onCommitted(
-      LoggedTxn txn, long designatedLeader, List<ZabStateMachineAction> applyActions) {
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+  List<ZabAction> onCommitted(LoggedTxn txn, long designatedLeader, List<ZabAction> applyActions) {
+    List<ZabAction> actions = new ArrayList<>();
     Membership before = quorumConfig.active();
     Membership active =
         quorumConfig.isReconfigEnabled() && isReconfig(txn)
@@ -147,15 +144,15 @@ public final class LearnerReconfigHandler {
     boolean changed = active != null && activate(active, actions);
     actions.addAll(applyActions);
     if (changed && (designatedLeader != leader || roleChanges(before))) {
-      actions.add(new ZabStateMachineAction.SwitchLeader(designatedLeader));
+      actions.add(new ZabAction.SwitchLeader(designatedLeader));
     }
     return actions;
   }
 
-  private boolean activate(Membership active, List<ZabStateMachineAction> actions) {
+  private boolean activate(Membership active, List<ZabAction> actions) {
     boolean changed = quorumConfig.activate(active);
     if (changed) {
-      actions.add(new ZabStateMachineAction.ActivateConfig(active));
+      actions.add(new ZabAction.ActivateConfig(active));
     }
     return changed;
   }

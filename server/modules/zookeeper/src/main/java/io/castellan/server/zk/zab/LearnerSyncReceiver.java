@@ -91,7 +91,7 @@ public final class LearnerSyncReceiver {
     return reconfigHandler;
   }
 
-  List<ZabStateMachineAction> begin(boolean observer) {
+  List<ZabAction> begin(boolean observer) {
     return List.of(
         toLeader(
             new ZabMessage.LearnerInfo(
@@ -158,7 +158,7 @@ public final class LearnerSyncReceiver {
     return loggedAfterNewLeader;
   }
 
-  List<ZabStateMachineAction> onMessage(ZabMessage message) {
+  List<ZabAction> onMessage(ZabMessage message) {
     return switch (stage) {
       case AWAITING_LEADER_INFO -> onLeaderInfo(message);
       case EPOCH_ACKED -> onSyncStart(message);
@@ -167,7 +167,7 @@ public final class LearnerSyncReceiver {
     };
   }
 
-  private List<ZabStateMachineAction> onLeaderInfo(ZabMessage message) {
+  private List<ZabAction> onLeaderInfo(ZabMessage message) {
     if (!(message instanceof ZabMessage.LeaderInfo leaderInfo)) {
       return unexpectedMessage(message);
     }
@@ -176,7 +176,7 @@ public final class LearnerSyncReceiver {
       return leave("the leader proposed invalid epoch " + epoch + " (expected: >= 0)");
     }
     if (epoch < diskState.currentEpoch()) {
-      return List.of(new ZabStateMachineAction.LeaveOnStaleLeaderEpoch(epoch));
+      return List.of(new ZabAction.LeaveOnStaleLeaderEpoch(epoch));
     }
     if (epoch < diskState.acceptedEpoch()) {
       return leave(
@@ -193,21 +193,20 @@ public final class LearnerSyncReceiver {
       // leaders of the same epoch.
       return List.of(ackEpoch(ZabMessage.AckEpoch.ALREADY_ACCEPTED));
     }
-    return List.of(
-        new ZabStateMachineAction.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
+    return List.of(new ZabAction.WriteAcceptedEpoch(epoch), ackEpoch(diskState.currentEpoch()));
   }
 
-  private ZabStateMachineAction ackEpoch(long currentEpoch) {
+  private ZabAction ackEpoch(long currentEpoch) {
     long claimedZxid = diskState.needsFullSync() ? 0 : diskState.lastZxid();
     return toLeader(new ZabMessage.AckEpoch(claimedZxid, currentEpoch));
   }
 
-  private List<ZabStateMachineAction> onSyncStart(ZabMessage message) {
+  private List<ZabAction> onSyncStart(ZabMessage message) {
     if (message instanceof ZabMessage.Trunc truncate) {
       if (!txnLogEnabled || truncate.zxid() < diskState.oldestZxid()) {
         return List.of(
-            new ZabStateMachineAction.RequireFullSync(),
-            new ZabStateMachineAction.LeaveRole(
+            new ZabAction.RequireFullSync(),
+            new ZabAction.LeaveRole(
                 "a full sync is needed: the leader sent TRUNC to zxid "
                     + Zxid.hex(truncate.zxid())
                     + ", which this server cannot roll back to; its oldest snapshot is at zxid "
@@ -227,7 +226,7 @@ public final class LearnerSyncReceiver {
     return List.of();
   }
 
-  private List<ZabStateMachineAction> onHistory(ZabMessage message) {
+  private List<ZabAction> onHistory(ZabMessage message) {
     if (isInSnapshot(message)) {
       return List.of();
     }
@@ -237,8 +236,8 @@ public final class LearnerSyncReceiver {
         && !diskState.needsFullSync()) {
       // The history waits in memory for NEWLEADER, and can be far larger than the tree.
       return List.of(
-          new ZabStateMachineAction.RequireFullSync(),
-          new ZabStateMachineAction.LeaveRole(
+          new ZabAction.RequireFullSync(),
+          new ZabAction.LeaveRole(
               "a full sync is needed: the leader's DIFF is too large for the heap"));
     }
     if (message instanceof ZabMessage.Proposal proposal) {
@@ -289,7 +288,7 @@ public final class LearnerSyncReceiver {
         : txn;
   }
 
-  private List<ZabStateMachineAction> onCommit(long zxid) {
+  private List<ZabAction> onCommit(long zxid) {
     LoggedTxn first = proposed.poll();
     if (first == null || first.zxid() != zxid) {
       return outOfOrder(zxid);
@@ -298,7 +297,7 @@ public final class LearnerSyncReceiver {
     return List.of();
   }
 
-  private List<ZabStateMachineAction> onInform(LoggedTxn txn) {
+  private List<ZabAction> onInform(LoggedTxn txn) {
     if (!advanceIfNext(txn)) {
       return outOfOrder(txn.zxid());
     }
@@ -328,7 +327,7 @@ public final class LearnerSyncReceiver {
     }
   }
 
-  private List<ZabStateMachineAction> onNewLeader(ZabMessage.NewLeader newLeader) {
+  private List<ZabAction> onNewLeader(ZabMessage.NewLeader newLeader) {
     if (newLeader.epoch() != epoch) {
       return leave(
           "the leader sent NEWLEADER for epoch "
@@ -338,29 +337,29 @@ public final class LearnerSyncReceiver {
               + ")");
     }
     stage = Stage.NEW_LEADER_ACKED;
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     if (syncStart instanceof ZabMessage.Trunc truncate) {
-      actions.add(new ZabStateMachineAction.TruncateTo(truncate.zxid()));
+      actions.add(new ZabAction.TruncateTo(truncate.zxid()));
       committedLog.clear();
     } else if (syncStart instanceof ZabMessage.Snap snap) {
-      actions.add(new ZabStateMachineAction.InstallSnapshot(snap.image()));
+      actions.add(new ZabAction.InstallSnapshot(snap.image()));
       committedLog.clear();
     }
     if (syncStart instanceof ZabMessage.Diff && diskState.needsFullSync()) {
-      actions.add(new ZabStateMachineAction.InstallSnapshot(historyAsSnapshot()));
+      actions.add(new ZabAction.InstallSnapshot(historyAsSnapshot()));
       committedLog.clear();
       history.clear();
     }
     syncStart = null;
     history.forEach(txn -> log(txn, actions));
-    actions.add(new ZabStateMachineAction.Fsync());
+    actions.add(new ZabAction.Fsync());
     history.forEach(txn -> actions.add(apply(txn)));
     history.clear();
     if (!reconfigHandler.onNewLeader(newLeader.config(), actions)) {
       return actions;
     }
     if (txnLogEnabled) {
-      actions.add(new ZabStateMachineAction.WriteCurrentEpoch(epoch));
+      actions.add(new ZabAction.WriteCurrentEpoch(epoch));
     }
     actions.add(ackNewLeader());
     return actions;
@@ -380,9 +379,9 @@ public final class LearnerSyncReceiver {
    * Logs the transactions received since NEWLEADER in zxid order, committed ones first, and starts
    * serving.
    */
-  private List<ZabStateMachineAction> onUpToDate() {
+  private List<ZabAction> onUpToDate() {
     stage = Stage.UP_TO_DATE;
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     for (Collection<LoggedTxn> txns : List.of(committedAfterNewLeader, proposed)) {
       for (LoggedTxn txn : txns) {
         reconfigHandler.onProposal(txn, actions);
@@ -398,43 +397,41 @@ public final class LearnerSyncReceiver {
     }
     // Acknowledge NEWLEADER a second time after UPTODATE, as every Apache ZooKeeper release does.
     actions.add(ackNewLeader());
-    actions.add(
-        new ZabStateMachineAction.StartServing(
-            epoch, ZabStateMachineAction.StartServing.KEEP_ZXID));
+    actions.add(new ZabAction.StartServing(epoch, ZabAction.StartServing.KEEP_ZXID));
     if (reconfig != null) {
       actions.addAll(reconfigHandler.onCommitted(reconfig.txn(), reconfig.leader(), List.of()));
     }
     return actions;
   }
 
-  private void log(LoggedTxn txn, List<ZabStateMachineAction> actions) {
+  private void log(LoggedTxn txn, List<ZabAction> actions) {
     if (txnLogEnabled) {
-      actions.add(new ZabStateMachineAction.Log(txn));
+      actions.add(new ZabAction.Log(txn));
     }
   }
 
-  private ZabStateMachineAction apply(LoggedTxn txn) {
+  private ZabAction apply(LoggedTxn txn) {
     committedLog.add(txn);
-    return new ZabStateMachineAction.Apply(txn);
+    return new ZabAction.Apply(txn);
   }
 
-  private ZabStateMachineAction ackNewLeader() {
+  private ZabAction ackNewLeader() {
     return toLeader(new ZabMessage.Ack(Zxid.first(epoch)));
   }
 
-  private List<ZabStateMachineAction> outOfOrder(long zxid) {
+  private List<ZabAction> outOfOrder(long zxid) {
     return leave("zxid out of sequence: the leader's history has a gap before " + Zxid.hex(zxid));
   }
 
-  private List<ZabStateMachineAction> unexpectedMessage(ZabMessage message) {
+  private List<ZabAction> unexpectedMessage(ZabMessage message) {
     return leave("unexpected message from the leader: " + message.getClass().getSimpleName());
   }
 
-  private static List<ZabStateMachineAction> leave(String reason) {
-    return List.of(new ZabStateMachineAction.LeaveRole(reason));
+  private static List<ZabAction> leave(String reason) {
+    return List.of(new ZabAction.LeaveRole(reason));
   }
 
-  static ZabStateMachineAction toLeader(ZabMessage message) {
-    return new ZabStateMachineAction.Send(List.of(ZabRole.LEADER_CONNECTION), message);
+  static ZabAction toLeader(ZabMessage message) {
+    return new ZabAction.Send(List.of(ZabRole.LEADER_CONNECTION), message);
   }
 }

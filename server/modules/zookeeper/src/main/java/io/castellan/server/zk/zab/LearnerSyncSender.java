@@ -16,10 +16,10 @@ import java.util.function.Supplier;
  * <p>The transaction log is searched asynchronously. The leader keeps serving, and transactions
  * committed in the meantime are sent from memory.
  *
- * <p>The leader's data tree may lag behind the last commit while a {@link
- * ZabStateMachineAction.ActivateConfig} waits for the disk. The commits that are not yet applied
- * have already been broadcast and are never resent. A learner that connects at that moment must
- * therefore receive them as part of its sync.
+ * <p>The leader's data tree may lag behind the last commit while a {@link ZabAction.ActivateConfig}
+ * waits for the disk. The commits that are not yet applied have already been broadcast and are
+ * never resent. A learner that connects at that moment must therefore receive them as part of its
+ * sync.
  */
 final class LearnerSyncSender {
   private final boolean forceSnapshotSync;
@@ -54,9 +54,9 @@ final class LearnerSyncSender {
    * Starts syncing a learner that has sent ACKEPOCH. The leader's own history must already be
    * fsynced.
    */
-  void begin(ConnectedLearner learner, long epoch, List<ZabStateMachineAction> actions) {
+  void begin(ConnectedLearner learner, long epoch, List<ZabAction> actions) {
     if (!forceSnapshotSync && LearnerSyncPlan.mayBeOnDisk(learner.lastZxid, committedLog)) {
-      actions.add(new ZabStateMachineAction.SearchTxnLog(learner.connection, learner.lastZxid));
+      actions.add(new ZabAction.SearchTxnLog(learner.connection, learner.lastZxid));
     } else {
       sendHistory(learner, planFromMemory(learner), epoch, actions);
     }
@@ -67,8 +67,7 @@ final class LearnerSyncSender {
    *
    * @param found whether all later transactions can be read from the log
    */
-  void onLogSearched(
-      ConnectedLearner learner, boolean found, long epoch, List<ZabStateMachineAction> actions) {
+  void onLogSearched(ConnectedLearner learner, boolean found, long epoch, List<ZabAction> actions) {
     sendHistory(
         learner,
         found ? LearnerSyncPlan.fromDisk(committedLog) : planFromMemory(learner),
@@ -87,15 +86,12 @@ final class LearnerSyncSender {
   }
 
   private void sendHistory(
-      ConnectedLearner learner,
-      LearnerSyncPlan plan,
-      long epoch,
-      List<ZabStateMachineAction> actions) {
+      ConnectedLearner learner, LearnerSyncPlan plan, long epoch, List<ZabAction> actions) {
     List<Long> to = List.of(learner.connection);
     if (learner.observer && learners.isAtObserverSyncLimit(plan.kind())) {
       learners.remove(learner.connection);
       actions.add(
-          new ZabStateMachineAction.DropLearner(
+          new ZabAction.DropLearner(
               learner.connection,
               "too many concurrent observer syncs (leader.maxConcurrentSnapSyncs,"
                   + " leader.maxConcurrentDiffSyncs)"));
@@ -104,7 +100,7 @@ final class LearnerSyncSender {
     if (plan.kind() == LearnerSyncPlan.Kind.SNAP && !committedLog.hasAllAfter(plan.zxid())) {
       learners.remove(learner.connection);
       actions.add(
-          new ZabStateMachineAction.DropLearner(
+          new ZabAction.DropLearner(
               learner.connection,
               learner
                   + " must reconnect: cannot send a snapshot yet because the tree is only at zxid "
@@ -113,7 +109,7 @@ final class LearnerSyncSender {
       return;
     }
     actions.add(
-        new ZabStateMachineAction.Send(
+        new ZabAction.Send(
             to,
             switch (plan.kind()) {
               case DIFF -> new ZabMessage.Diff(plan.zxid());
@@ -125,21 +121,20 @@ final class LearnerSyncSender {
             }));
     if (plan.startsFromTxnLog()) {
       actions.add(
-          new ZabStateMachineAction.SendFromTxnLog(
+          new ZabAction.SendFromTxnLog(
               learner.connection, learner.lastZxid, committedLog.firstZxid()));
     }
     for (LoggedTxn txn : plan.txns()) {
-      actions.add(new ZabStateMachineAction.Send(to, new ZabMessage.Proposal(txn)));
-      actions.add(new ZabStateMachineAction.Send(to, new ZabMessage.Commit(txn.zxid())));
+      actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn)));
+      actions.add(new ZabAction.Send(to, new ZabMessage.Commit(txn.zxid())));
     }
-    actions.add(
-        new ZabStateMachineAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
+    actions.add(new ZabAction.Send(to, new ZabMessage.NewLeader(epoch, configText.get())));
     // Send a follower the outstanding proposals only after NEWLEADER. A ZooKeeper 3.6 follower
     // discards uncommitted proposals at NEWLEADER, and would then fail on their COMMIT
     // (ZOOKEEPER-4394). After this point, the learner receives the leader's normal broadcasts.
     if (!learner.observer) {
       for (PreparedZkTxn txn : proposals.all()) {
-        actions.add(new ZabStateMachineAction.Send(to, new ZabMessage.Proposal(txn.txn())));
+        actions.add(new ZabAction.Send(to, new ZabMessage.Proposal(txn.txn())));
       }
     }
     learner.stage = ConnectedLearner.Stage.SYNCING;

@@ -9,11 +9,10 @@ import java.util.List;
  */
 final class LearnerToLeaderLink {
   private final QuorumTimeouts timeouts;
-  private final LearnerActiveSessionSupplier touchedSessions;
+  private final TouchedSessions touchedSessions;
   private long lastHeardMs;
 
-  LearnerToLeaderLink(
-      QuorumTimeouts timeouts, LearnerActiveSessionSupplier touchedSessions, long nowMs) {
+  LearnerToLeaderLink(QuorumTimeouts timeouts, TouchedSessions touchedSessions, long nowMs) {
     this.timeouts = timeouts;
     this.touchedSessions = touchedSessions;
     this.lastHeardMs = nowMs;
@@ -23,46 +22,45 @@ final class LearnerToLeaderLink {
     lastHeardMs = nowMs;
   }
 
-  List<ZabStateMachineAction> onTick(boolean synced, long nowMs) {
+  List<ZabAction> onTick(boolean synced, long nowMs) {
     long limitMs = synced ? timeouts.syncMs() : timeouts.initMs();
     return nowMs - lastHeardMs > limitMs
         ? List.of(
-            new ZabStateMachineAction.LeaveRole(
+            new ZabAction.LeaveRole(
                 "no packet from the leader for " + (nowMs - lastHeardMs) + " ms"))
         : List.of();
   }
 
-  static List<ZabStateMachineAction> request(ZkWriteRequest request) {
+  static List<ZabAction> request(ZkWriteRequest request) {
     return toLeader(new ZabMessage.Request(request));
   }
 
-  static List<ZabStateMachineAction> sync(long sessionId, int cxid) {
+  static List<ZabAction> sync(long sessionId, int cxid) {
     return toLeader(new ZabMessage.SyncRequest(sessionId, cxid));
   }
 
-  static List<ZabStateMachineAction> revalidate(long sessionId, int timeoutMs) {
+  static List<ZabAction> revalidate(long sessionId, int timeoutMs) {
     return toLeader(new ZabMessage.Revalidate(sessionId, timeoutMs));
   }
 
   /** Handles a message from the leader that carries no transaction, such as PING or SYNC. */
-  List<ZabStateMachineAction> onMessage(ZabMessage message) {
+  List<ZabAction> onMessage(ZabMessage message) {
     if (message instanceof ZabMessage.Ping ping) {
       return toLeader(
           new ZabMessage.PingResponse(ping.zxid(), touchedSessions.takeTouchedSessions()));
     } else if (message instanceof ZabMessage.SyncResponse) {
-      return List.of(new ZabStateMachineAction.SyncDone());
+      return List.of(new ZabAction.SyncDone());
     } else if (message instanceof ZabMessage.RevalidateResponse response) {
-      return List.of(
-          new ZabStateMachineAction.SessionRevalidated(response.sessionId(), response.valid()));
+      return List.of(new ZabAction.SessionRevalidated(response.sessionId(), response.valid()));
     } else if (message instanceof ZabMessage.UpToDate) {
       return List.of(); // Apache ZooKeeper's learners also ignore a duplicate UPTODATE
     }
     return List.of(
-        new ZabStateMachineAction.LeaveRole(
+        new ZabAction.LeaveRole(
             "unexpected message from the leader: " + message.getClass().getSimpleName()));
   }
 
-  private static List<ZabStateMachineAction> toLeader(ZabMessage message) {
+  private static List<ZabAction> toLeader(ZabMessage message) {
     return List.of(LearnerSyncReceiver.toLeader(message));
   }
 }

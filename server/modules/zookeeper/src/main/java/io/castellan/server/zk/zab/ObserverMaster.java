@@ -48,9 +48,8 @@ final class ObserverMaster {
   }
 
   /** Handles a message from an observer. */
-  List<ZabStateMachineAction> onMessage(
-      long connection, ZabMessage message, long epoch, long nowMs) {
-    List<ZabStateMachineAction> actions = new ArrayList<>(2);
+  List<ZabAction> onMessage(long connection, ZabMessage message, long epoch, long nowMs) {
+    List<ZabAction> actions = new ArrayList<>(2);
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
       onObserverInfo(connection, learnerInfo, epoch, nowMs, actions);
       return actions;
@@ -90,7 +89,7 @@ final class ObserverMaster {
       ZabMessage.LearnerInfo learnerInfo,
       long epoch,
       long nowMs,
-      List<ZabStateMachineAction> actions) {
+      List<ZabAction> actions) {
     if (!learnerInfo.observer() || observers.find(connection) != null) {
       actions.addAll(
           drop(
@@ -107,7 +106,7 @@ final class ObserverMaster {
     send(connection, new ZabMessage.LeaderInfo(epoch), actions);
   }
 
-  private static void onAck(ConnectedLearner observer, List<ZabStateMachineAction> actions) {
+  private static void onAck(ConnectedLearner observer, List<ZabAction> actions) {
     if (observer.stage == ConnectedLearner.Stage.SYNCING) {
       observer.stage = ConnectedLearner.Stage.SYNCED;
       send(observer.connection, new ZabMessage.UpToDate(), actions);
@@ -115,8 +114,8 @@ final class ObserverMaster {
   }
 
   /** Handles the result of searching the transaction log for an observer's last zxid. */
-  List<ZabStateMachineAction> onLogSearched(long connection, boolean found, long epoch) {
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+  List<ZabAction> onLogSearched(long connection, boolean found, long epoch) {
+    List<ZabAction> actions = new ArrayList<>();
     ConnectedLearner observer = observers.find(connection);
     if (observer != null) {
       syncSender.onLogSearched(observer, found, epoch, actions);
@@ -129,9 +128,9 @@ final class ObserverMaster {
    *
    * @param inform the INFORM or INFORMANDACTIVATE message
    */
-  void onCommitted(ZabMessage inform, List<ZabStateMachineAction> actions) {
+  void onCommitted(ZabMessage inform, List<ZabAction> actions) {
     if (!observers.observers().isEmpty()) {
-      actions.add(new ZabStateMachineAction.Send(observers.observers(), inform));
+      actions.add(new ZabAction.Send(observers.observers(), inform));
     }
   }
 
@@ -151,7 +150,7 @@ final class ObserverMaster {
    * @return false if no observer sent the request, so that this follower must handle the message
    *     itself
    */
-  boolean forwardResponse(ZabMessage response, List<ZabStateMachineAction> actions) {
+  boolean forwardResponse(ZabMessage response, List<ZabAction> actions) {
     Deque<Long> waiting =
         response instanceof ZabMessage.SyncResponse
             ? syncs
@@ -191,7 +190,7 @@ final class ObserverMaster {
   }
 
   /** Pings observers and drops those that have timed out. Called twice per tick. */
-  void onTick(long lastZxid, long nowMs, List<ZabStateMachineAction> actions) {
+  void onTick(long lastZxid, long nowMs, List<ZabAction> actions) {
     for (ConnectedLearner observer : observers.all()) {
       boolean synced = observer.stage == ConnectedLearner.Stage.SYNCED;
       long timeoutMs = synced ? timeouts.syncMs() : timeouts.initMs() + timeouts.syncMs();
@@ -204,13 +203,12 @@ final class ObserverMaster {
     }
   }
 
-  private List<ZabStateMachineAction> drop(long connection, String reason) {
+  private List<ZabAction> drop(long connection, String reason) {
     onClosed(connection);
-    return List.of(new ZabStateMachineAction.DropLearner(connection, reason));
+    return List.of(new ZabAction.DropLearner(connection, reason));
   }
 
-  private static void send(
-      long connection, ZabMessage message, List<ZabStateMachineAction> actions) {
-    actions.add(new ZabStateMachineAction.Send(List.of(connection), message));
+  private static void send(long connection, ZabMessage message, List<ZabAction> actions) {
+    actions.add(new ZabAction.Send(List.of(connection), message));
   }
 }

@@ -51,14 +51,14 @@ final class QuorumLivenessCheck {
    * method is called on every heartbeat, but checks only on every second call, which is once per
    * tick.
    */
-  void check(long nowMs, List<ZabStateMachineAction> actions) {
+  void check(long nowMs, List<ZabAction> actions) {
     checkThisHeartbeat = !checkThisHeartbeat;
     if (checkThisHeartbeat) {
       Set<Long> alive = learners.syncedIds(nowMs - timeouts.syncMs());
       alive.add(serverId);
       if (!reconfigHandler.quorumVerifier().isQuorum(alive)) {
         actions.add(
-            new ZabStateMachineAction.LeaveRole(
+            new ZabAction.LeaveRole(
                 "lost the quorum, servers heard from within syncLimit: " + alive));
       }
     }

@@ -105,11 +105,9 @@ final class ZabBroadcastPhase {
       ZkWriteRequest request,
       long wallClockMs,
       long nowMs,
-      List<ZabStateMachineAction> actions) {
+      List<ZabAction> actions) {
     if (Zxid.counter(lastZxid) == Zxid.MAX_COUNTER) {
-      actions.add(
-          new ZabStateMachineAction.LeaveRole(
-              "the zxid counter is exhausted, forcing a new epoch"));
+      actions.add(new ZabAction.LeaveRole("the zxid counter is exhausted, forcing a new epoch"));
       return;
     }
     if (request.op() == OpCode.CREATE_SESSION) {
@@ -122,15 +120,14 @@ final class ZabBroadcastPhase {
     }
     reconfigHandler.onPlanned(txn.txn(), actions);
     proposals.add(txn, reconfigHandler.quorumVerifier(), nowMs);
-    actions.add(new ZabStateMachineAction.LogPlanned(txn));
+    actions.add(new ZabAction.LogPlanned(txn));
     if (!learners.followers().isEmpty()) {
-      actions.add(
-          new ZabStateMachineAction.Send(learners.followers(), new ZabMessage.Proposal(txn.txn())));
+      actions.add(new ZabAction.Send(learners.followers(), new ZabMessage.Proposal(txn.txn())));
     }
   }
 
   /** Handles a voter's ACK of all proposals up to {@code zxid}. */
-  void onAck(long serverId, long zxid, long nowMs, List<ZabStateMachineAction> actions) {
+  void onAck(long serverId, long zxid, long nowMs, List<ZabAction> actions) {
     if (reconfigHandler.hasResigned()) {
       // A reconfig has designated a new leader, so ignore the ACK. The new leader commits the
       // remaining proposals.
@@ -149,15 +146,14 @@ final class ZabBroadcastPhase {
     }
   }
 
-  private void commit(
-      List<PreparedZkTxn> committed, long nowMs, List<ZabStateMachineAction> actions) {
+  private void commit(List<PreparedZkTxn> committed, long nowMs, List<ZabAction> actions) {
     List<PreparedZkTxn> applied = new ArrayList<>(committed.size());
     for (PreparedZkTxn txn : committed) {
       if (LearnerReconfigHandler.isReconfig(txn.txn()) && !applied.isEmpty()) {
         // Apply the commits that precede a reconfig first, without waiting for the new config to be
         // written to disk. Followers receive these commits now, and their clients may send requests
         // that depend on them.
-        actions.add(new ZabStateMachineAction.Commit(applied));
+        actions.add(new ZabAction.Commit(applied));
         applied = new ArrayList<>();
       }
       applied.add(txn);
@@ -166,17 +162,17 @@ final class ZabBroadcastPhase {
       if (waiting != null) {
         // Apply the transactions committed so far before completing the sync requests that waited
         // for them, so that a client's responses stay in request order.
-        actions.add(new ZabStateMachineAction.Commit(applied));
+        actions.add(new ZabAction.Commit(applied));
         applied = new ArrayList<>();
         waiting.forEach(connection -> completeSync(connection, actions));
       }
     }
     if (!applied.isEmpty()) {
-      actions.add(new ZabStateMachineAction.Commit(applied));
+      actions.add(new ZabAction.Commit(applied));
     }
   }
 
-  private void sendCommit(PreparedZkTxn txn, long nowMs, List<ZabStateMachineAction> actions) {
+  private void sendCommit(PreparedZkTxn txn, long nowMs, List<ZabAction> actions) {
     pendingChanges.onCommitted(txn);
     committedLog.add(txn.txn());
     if (txn.txn().txn() instanceof CloseSessionTxn) {
@@ -187,19 +183,17 @@ final class ZabBroadcastPhase {
       return;
     }
     if (!learners.followers().isEmpty()) {
-      actions.add(
-          new ZabStateMachineAction.Send(learners.followers(), new ZabMessage.Commit(txn.zxid())));
+      actions.add(new ZabAction.Send(learners.followers(), new ZabMessage.Commit(txn.zxid())));
     }
     if (!learners.observers().isEmpty()) {
-      actions.add(
-          new ZabStateMachineAction.Send(learners.observers(), new ZabMessage.Inform(txn.txn())));
+      actions.add(new ZabAction.Send(learners.observers(), new ZabMessage.Inform(txn.txn())));
     }
   }
 
   /**
    * Handles a client's sync request, which completes once all outstanding proposals are committed.
    */
-  void sync(long connection, List<ZabStateMachineAction> actions) {
+  void sync(long connection, List<ZabAction> actions) {
     if (proposals.count() == 0) {
       completeSync(connection, actions);
     } else {
@@ -215,12 +209,11 @@ final class ZabBroadcastPhase {
     return count;
   }
 
-  private void completeSync(long connection, List<ZabStateMachineAction> actions) {
+  private void completeSync(long connection, List<ZabAction> actions) {
     if (connection == ZkSessionOwnerTracker.LOCAL) {
-      actions.add(new ZabStateMachineAction.SyncDone());
+      actions.add(new ZabAction.SyncDone());
     } else if (learners.find(connection) != null) {
-      actions.add(
-          new ZabStateMachineAction.Send(List.of(connection), new ZabMessage.SyncResponse()));
+      actions.add(new ZabAction.Send(List.of(connection), new ZabMessage.SyncResponse()));
     }
   }
 
@@ -241,11 +234,9 @@ final class ZabBroadcastPhase {
    * Applies the proposals that are logged but not committed, as every server does before an
    * election (Zab 1.0, phase 0).
    */
-  List<ZabStateMachineAction> end() {
+  List<ZabAction> end() {
     List<PreparedZkTxn> uncommitted = proposals.drain();
     uncommitted.forEach(txn -> committedLog.add(txn.txn()));
-    return uncommitted.isEmpty()
-        ? List.of()
-        : List.of(new ZabStateMachineAction.Commit(uncommitted));
+    return uncommitted.isEmpty() ? List.of() : List.of(new ZabAction.Commit(uncommitted));
   }
 }

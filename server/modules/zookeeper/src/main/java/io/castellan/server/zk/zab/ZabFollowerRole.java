@@ -44,7 +44,7 @@ public final class ZabFollowerRole implements ZabRole {
   public ZabFollowerRole(
       LearnerSyncReceiver sync,
       QuorumTimeouts timeouts,
-      LearnerActiveSessionSupplier sessionSource,
+      TouchedSessions sessionSource,
       long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();
@@ -64,7 +64,7 @@ public final class ZabFollowerRole implements ZabRole {
     return observerMaster == null ? null : observerMaster.observers();
   }
 
-  private Map<Long, Integer> touchedSessions(LearnerActiveSessionSupplier sessionSource) {
+  private Map<Long, Integer> touchedSessions(TouchedSessions sessionSource) {
     Map<Long, Integer> localSessions = sessionSource.takeTouchedSessions();
     if (observerMaster == null) {
       return localSessions;
@@ -75,18 +75,17 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   /** Starts discovery once the connection to the leader is open. */
-  public List<ZabStateMachineAction> begin() {
+  public List<ZabAction> begin() {
     return sync.begin(/* observer= */ false);
   }
 
   @Override
-  public List<ZabStateMachineAction> onMessage(
+  public List<ZabAction> onMessage(
       long connection, ZabMessage message, long nowMs, long wallClockMs) {
     if (connection != LEADER_CONNECTION) {
       return observerMaster == null || !sync.isUpToDate()
           ? List.of(
-              new ZabStateMachineAction.DropLearner(
-                  connection, "this follower is not accepting observers"))
+              new ZabAction.DropLearner(connection, "this follower is not accepting observers"))
           : observerMaster.onMessage(connection, message, sync.epoch(), nowMs);
     }
     link.onHeard(nowMs);
@@ -94,7 +93,7 @@ public final class ZabFollowerRole implements ZabRole {
       return link.onMessage(message);
     }
     if (!sync.isUpToDate()) {
-      List<ZabStateMachineAction> actions = sync.onMessage(message);
+      List<ZabAction> actions = sync.onMessage(message);
       if (sync.isUpToDate()) {
         pending.addAll(sync.proposed());
         lastZxid = sync.lastZxid();
@@ -106,20 +105,20 @@ public final class ZabFollowerRole implements ZabRole {
       return onProposal(proposal.txn());
     } else if (message instanceof ZabMessage.Commit commit) {
       LoggedTxn first = pending.peek();
-      List<ZabStateMachineAction> applied = onCommit(commit.zxid());
+      List<ZabAction> applied = onCommit(commit.zxid());
       return first == null || first.zxid() != commit.zxid()
           ? applied
           : informObservers(new ZabMessage.Inform(first), applied);
     } else if (message instanceof ZabMessage.CommitAndActivate commit) {
       return onCommitAndActivate(commit);
     }
-    List<ZabStateMachineAction> forwarded = new ArrayList<>(1);
+    List<ZabAction> forwarded = new ArrayList<>(1);
     return observerMaster != null && observerMaster.forwardResponse(message, forwarded)
         ? forwarded
         : link.onMessage(message);
   }
 
-  private List<ZabStateMachineAction> onProposal(LoggedTxn txn) {
+  private List<ZabAction> onProposal(LoggedTxn txn) {
     if (txn.zxid() != lastZxid + 1) {
       // a zxid gap means that a proposal was lost (ZOOKEEPER-4925)
       return leave("was proposed after " + Zxid.hex(lastZxid), txn.zxid());
@@ -128,17 +127,17 @@ public final class ZabFollowerRole implements ZabRole {
     pending.add(txn);
     unacknowledged.add(txn.zxid());
     if (!LearnerReconfigHandler.isReconfig(txn)) {
-      return List.of(new ZabStateMachineAction.Log(txn));
+      return List.of(new ZabAction.Log(txn));
     }
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     // For a reconfig proposal, persist the new config before logging and acknowledging the
     // proposal.
     reconfigHandler.onProposal(txn, actions);
-    actions.add(new ZabStateMachineAction.Log(txn));
+    actions.add(new ZabAction.Log(txn));
     return actions;
   }
 
-  private List<ZabStateMachineAction> onCommit(long zxid) {
+  private List<ZabAction> onCommit(long zxid) {
     LoggedTxn first = pending.poll();
     if (first == null || first.zxid() != zxid) {
       return leave(
@@ -146,12 +145,12 @@ public final class ZabFollowerRole implements ZabRole {
           zxid);
     }
     committedLog.add(first);
-    return List.of(new ZabStateMachineAction.Apply(first));
+    return List.of(new ZabAction.Apply(first));
   }
 
-  private List<ZabStateMachineAction> onCommitAndActivate(ZabMessage.CommitAndActivate commit) {
+  private List<ZabAction> onCommitAndActivate(ZabMessage.CommitAndActivate commit) {
     LoggedTxn txn = pending.peek();
-    List<ZabStateMachineAction> applied = onCommit(commit.zxid());
+    List<ZabAction> applied = onCommit(commit.zxid());
     return txn != null && txn.zxid() == commit.zxid()
         ? informObservers(
             new ZabMessage.InformAndActivate(txn, commit.leader()),
@@ -159,12 +158,11 @@ public final class ZabFollowerRole implements ZabRole {
         : applied;
   }
 
-  private List<ZabStateMachineAction> informObservers(
-      ZabMessage committed, List<ZabStateMachineAction> applied) {
+  private List<ZabAction> informObservers(ZabMessage committed, List<ZabAction> applied) {
     if (observerMaster == null) {
       return applied;
     }
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     observerMaster.onCommitted(committed, actions);
     // Send the commit to the observers before applying it, because applying a reconfig may switch
     // this server to another leader.
@@ -172,16 +170,16 @@ public final class ZabFollowerRole implements ZabRole {
     return actions;
   }
 
-  private static List<ZabStateMachineAction> leave(String reason, long zxid) {
+  private static List<ZabAction> leave(String reason, long zxid) {
     return List.of(
-        new ZabStateMachineAction.LeaveRole(
+        new ZabAction.LeaveRole(
             "zxid out of sequence: transaction " + Zxid.hex(zxid) + " " + reason));
   }
 
   /** Sends one ACK per proposal, even if a single fsync covered many. */
   @Override
-  public List<ZabStateMachineAction> onFsynced(long zxid) {
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+  public List<ZabAction> onFsynced(long zxid) {
+    List<ZabAction> actions = new ArrayList<>();
     while (!unacknowledged.isEmpty() && unacknowledged.element() <= zxid) {
       actions.add(LearnerSyncReceiver.toLeader(new ZabMessage.Ack(unacknowledged.remove())));
     }
@@ -189,12 +187,12 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
     return LearnerToLeaderLink.request(request);
   }
 
   @Override
-  public List<ZabStateMachineAction> onSync(long sessionId, int cxid) {
+  public List<ZabAction> onSync(long sessionId, int cxid) {
     if (observerMaster != null) {
       observerMaster.onLocalSync();
     }
@@ -202,7 +200,7 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onRevalidate(long sessionId, int timeoutMs) {
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
     if (observerMaster != null) {
       observerMaster.onLocalRevalidate();
     }
@@ -210,7 +208,7 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onLogSearched(long connection, boolean found) {
+  public List<ZabAction> onLogSearched(long connection, boolean found) {
     return observerMaster == null
         ? List.of()
         : observerMaster.onLogSearched(connection, found, sync.epoch());
@@ -226,19 +224,19 @@ public final class ZabFollowerRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onClosed(long connection) {
+  public List<ZabAction> onClosed(long connection) {
     if (connection != LEADER_CONNECTION) {
       if (observerMaster != null) {
         observerMaster.onClosed(connection);
       }
       return List.of();
     }
-    return List.of(new ZabStateMachineAction.LeaveRole("lost the connection to the leader"));
+    return List.of(new ZabAction.LeaveRole("lost the connection to the leader"));
   }
 
   @Override
-  public List<ZabStateMachineAction> onTick(long nowMs) {
-    List<ZabStateMachineAction> actions = new ArrayList<>(link.onTick(sync.isSynced(), nowMs));
+  public List<ZabAction> onTick(long nowMs) {
+    List<ZabAction> actions = new ArrayList<>(link.onTick(sync.isSynced(), nowMs));
     if (observerMaster != null) {
       observerMaster.onTick(lastZxid, nowMs, actions);
     }
@@ -250,11 +248,11 @@ public final class ZabFollowerRole implements ZabRole {
    * follower. The leader may already have committed them.
    */
   @Override
-  public List<ZabStateMachineAction> onRoleEnded() {
-    List<ZabStateMachineAction> actions = new ArrayList<>(pending.size());
+  public List<ZabAction> onRoleEnded() {
+    List<ZabAction> actions = new ArrayList<>(pending.size());
     for (LoggedTxn txn : pending) {
       committedLog.add(txn);
-      actions.add(new ZabStateMachineAction.Apply(txn));
+      actions.add(new ZabAction.Apply(txn));
     }
     pending.clear();
     return actions;

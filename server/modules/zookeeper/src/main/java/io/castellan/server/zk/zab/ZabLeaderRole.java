@@ -25,7 +25,7 @@ public final class ZabLeaderRole implements ZabRole {
   private final ConnectedLearnerRegistry learners;
   private final LeaderReconfigHandler reconfigHandler;
   private final ZabBroadcastPhase broadcast;
-  private final LeaderDiscoveryAndSyncPhases activation;
+  private final LeaderActivation activation;
   private final QuorumLivenessCheck livenessCheck;
   private long nowMs;
 
@@ -63,8 +63,7 @@ public final class ZabLeaderRole implements ZabRole {
             proposals,
             learners);
     this.activation =
-        new LeaderDiscoveryAndSyncPhases(
-            diskState, config, learners, reconfigHandler, syncSender, broadcast);
+        new LeaderActivation(diskState, config, learners, reconfigHandler, syncSender, broadcast);
     this.livenessCheck =
         new QuorumLivenessCheck(serverId, config.timeouts(), reconfigHandler, learners, proposals);
   }
@@ -75,9 +74,9 @@ public final class ZabLeaderRole implements ZabRole {
    * @param nowMs the monotonic clock
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  public List<ZabStateMachineAction> begin(long nowMs, long wallClockMs) {
+  public List<ZabAction> begin(long nowMs, long wallClockMs) {
     this.nowMs = nowMs;
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     tree.deleteOrphanedEphemerals();
     reconfigHandler.setWallClock(wallClockMs);
     reconfigHandler.publishConfig(tree);
@@ -140,11 +139,11 @@ public final class ZabLeaderRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onMessage(
+  public List<ZabAction> onMessage(
       long connection, ZabMessage message, long nowMs, long wallClockMs) {
     this.nowMs = nowMs;
     reconfigHandler.setWallClock(wallClockMs);
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     if (message instanceof ZabMessage.LearnerInfo learnerInfo) {
       activation.onLearnerInfo(connection, learnerInfo, nowMs, actions);
       return actions;
@@ -183,13 +182,13 @@ public final class ZabLeaderRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onLogSearched(long connection, boolean found) {
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+  public List<ZabAction> onLogSearched(long connection, boolean found) {
+    List<ZabAction> actions = new ArrayList<>();
     activation.onLogSearched(connection, found, actions);
     return actions;
   }
 
-  private void onAck(ConnectedLearner learner, long zxid, List<ZabStateMachineAction> actions) {
+  private void onAck(ConnectedLearner learner, long zxid, List<ZabAction> actions) {
     if (Zxid.isFirst(zxid)) {
       activation.onNewLeaderAck(learner, zxid, nowMs, actions);
     } else if (!learner.observer && learner.stage == ConnectedLearner.Stage.SYNCED) {
@@ -198,36 +197,36 @@ public final class ZabLeaderRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
     if (!activation.isEstablished() || reconfigHandler.hasResigned()) {
       return List.of();
     }
-    List<ZabStateMachineAction> actions = new ArrayList<>(2);
+    List<ZabAction> actions = new ArrayList<>(2);
     broadcast.plan(ZkSessionOwnerTracker.LOCAL, request, wallClockMs, nowMs, actions);
     return actions;
   }
 
   @Override
-  public List<ZabStateMachineAction> onFsynced(long zxid) {
+  public List<ZabAction> onFsynced(long zxid) {
     if (!activation.isEstablished() || Zxid.epoch(zxid) != epoch()) {
       return List.of();
     }
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     broadcast.onAck(serverId, zxid, nowMs, actions);
     return actions;
   }
 
   @Override
-  public List<ZabStateMachineAction> onSync(long sessionId, int cxid) {
-    List<ZabStateMachineAction> actions = new ArrayList<>(1);
+  public List<ZabAction> onSync(long sessionId, int cxid) {
+    List<ZabAction> actions = new ArrayList<>(1);
     broadcast.sync(ZkSessionOwnerTracker.LOCAL, actions);
     return actions;
   }
 
   @Override
-  public List<ZabStateMachineAction> onRevalidate(long sessionId, int timeoutMs) {
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
     boolean alive = broadcast.revalidate(ZkSessionOwnerTracker.LOCAL, sessionId, timeoutMs);
-    return List.of(new ZabStateMachineAction.SessionRevalidated(sessionId, alive));
+    return List.of(new ZabAction.SessionRevalidated(sessionId, alive));
   }
 
   @Override
@@ -242,24 +241,24 @@ public final class ZabLeaderRole implements ZabRole {
   // The following methods handle connection loss, timeouts and leaving the leader role.
 
   @Override
-  public List<ZabStateMachineAction> onClosed(long connection) {
+  public List<ZabAction> onClosed(long connection) {
     activation.removeLearner(connection);
     return switchLeaderIfDrained();
   }
 
-  private List<ZabStateMachineAction> switchLeaderIfDrained() {
-    List<ZabStateMachineAction> actions = new ArrayList<>(1);
+  private List<ZabAction> switchLeaderIfDrained() {
+    List<ZabAction> actions = new ArrayList<>(1);
     reconfigHandler.switchLeaderIfDrained(nowMs, config.timeouts().heartbeatMs(), actions);
     return actions;
   }
 
   @Override
-  public List<ZabStateMachineAction> onTick(long nowMs) {
+  public List<ZabAction> onTick(long nowMs) {
     this.nowMs = nowMs;
     if (reconfigHandler.hasResigned()) {
       return switchLeaderIfDrained();
     }
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     activation.checkQuorumTimeout(nowMs, actions);
     if (!actions.isEmpty()) {
       return actions;
@@ -279,7 +278,7 @@ public final class ZabLeaderRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onRoleEnded() {
+  public List<ZabAction> onRoleEnded() {
     return broadcast.end();
   }
 
@@ -308,8 +307,7 @@ public final class ZabLeaderRole implements ZabRole {
     return "leader";
   }
 
-  private static void send(
-      List<ZabStateMachineAction> actions, long connection, ZabMessage message) {
-    actions.add(new ZabStateMachineAction.Send(List.of(connection), message));
+  private static void send(List<ZabAction> actions, long connection, ZabMessage message) {
+    actions.add(new ZabAction.Send(List.of(connection), message));
   }
 }

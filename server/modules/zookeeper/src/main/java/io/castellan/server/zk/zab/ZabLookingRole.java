@@ -8,17 +8,17 @@ import java.util.List;
  */
 public final class ZabLookingRole implements ZabRole {
   @Override
-  public List<ZabStateMachineAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
     return List.of();
   }
 
   @Override
-  public List<ZabStateMachineAction> onSync(long sessionId, int cxid) {
+  public List<ZabAction> onSync(long sessionId, int cxid) {
     return List.of();
   }
 
   @Override
-  public List<ZabStateMachineAction> onRevalidate(long sessionId, int timeoutMs) {
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
     return List.of();
   }
 

@@ -26,7 +26,7 @@ public final class ZabObserverRole implements ZabRole {
   public ZabObserverRole(
       LearnerSyncReceiver sync,
       QuorumTimeouts timeouts,
-      LearnerActiveSessionSupplier sessionSource,
+      TouchedSessions sessionSource,
       long nowMs) {
     this.sync = sync;
     this.reconfigHandler = sync.reconfigHandler();
@@ -45,19 +45,19 @@ public final class ZabObserverRole implements ZabRole {
   }
 
   /** Starts discovery once the connection to the leader is open. */
-  public List<ZabStateMachineAction> begin() {
+  public List<ZabAction> begin() {
     return sync.begin(/* observer= */ true);
   }
 
   @Override
-  public List<ZabStateMachineAction> onMessage(
+  public List<ZabAction> onMessage(
       long connection, ZabMessage message, long nowMs, long wallClockMs) {
     link.onHeard(nowMs);
     if (message instanceof ZabMessage.Ping) {
       return link.onMessage(message);
     }
     if (!sync.isUpToDate()) {
-      List<ZabStateMachineAction> actions = sync.onMessage(message);
+      List<ZabAction> actions = sync.onMessage(message);
       lastZxid = sync.lastZxid();
       return actions;
     }
@@ -69,11 +69,11 @@ public final class ZabObserverRole implements ZabRole {
     return link.onMessage(message);
   }
 
-  private List<ZabStateMachineAction> onInform(LoggedTxn txn) {
+  private List<ZabAction> onInform(LoggedTxn txn) {
     if (txn.zxid() != lastZxid + 1) {
       // a zxid gap means that a transaction was lost (ZOOKEEPER-4925)
       return List.of(
-          new ZabStateMachineAction.LeaveRole(
+          new ZabAction.LeaveRole(
               "zxid out of sequence: transaction "
                   + Zxid.hex(txn.zxid())
                   + " was received after "
@@ -81,22 +81,22 @@ public final class ZabObserverRole implements ZabRole {
     }
     lastZxid = txn.zxid();
     committedLog.add(txn);
-    ZabStateMachineAction apply = new ZabStateMachineAction.Apply(txn);
-    return txnLogEnabled ? List.of(new ZabStateMachineAction.Log(txn), apply) : List.of(apply);
+    ZabAction apply = new ZabAction.Apply(txn);
+    return txnLogEnabled ? List.of(new ZabAction.Log(txn), apply) : List.of(apply);
   }
 
   @Override
-  public List<ZabStateMachineAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
     return LearnerToLeaderLink.request(request);
   }
 
   @Override
-  public List<ZabStateMachineAction> onSync(long sessionId, int cxid) {
+  public List<ZabAction> onSync(long sessionId, int cxid) {
     return LearnerToLeaderLink.sync(sessionId, cxid);
   }
 
   @Override
-  public List<ZabStateMachineAction> onRevalidate(long sessionId, int timeoutMs) {
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
     return LearnerToLeaderLink.revalidate(sessionId, timeoutMs);
   }
 
@@ -106,12 +106,12 @@ public final class ZabObserverRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onClosed(long connection) {
-    return List.of(new ZabStateMachineAction.LeaveRole("lost the connection to the leader"));
+  public List<ZabAction> onClosed(long connection) {
+    return List.of(new ZabAction.LeaveRole("lost the connection to the leader"));
   }
 
   @Override
-  public List<ZabStateMachineAction> onTick(long nowMs) {
+  public List<ZabAction> onTick(long nowMs) {
     return link.onTick(sync.isSynced(), nowMs);
   }
 

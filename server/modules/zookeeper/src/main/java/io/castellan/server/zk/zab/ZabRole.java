@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A server's current role in the ensemble (such as leader, follower or observer), as a state
  * machine. Each method handles one event, such as a client request or a peer's message, and returns
- * the {@link ZabStateMachineAction}s to execute. By default, a role ignores the event. Owned by the
- * ensemble lane.
+ * the {@link ZabAction}s to execute. By default, a role ignores the event. Owned by the ensemble
+ * lane.
  */
 public sealed interface ZabRole
     permits ZkStandaloneRole, ZabLookingRole, ZabLeaderRole, ZabFollowerRole, ZabObserverRole {
@@ -20,23 +20,23 @@ public sealed interface ZabRole
    *
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  List<ZabStateMachineAction> onRequest(ZkWriteRequest request, long wallClockMs);
+  List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs);
 
   /** Handles a sync request from a local client. */
-  List<ZabStateMachineAction> onSync(long sessionId, int cxid);
+  List<ZabAction> onSync(long sessionId, int cxid);
 
   /**
-   * Revalidates the session of a reconnecting client. {@link
-   * ZabStateMachineAction.SessionRevalidated} reports the result.
+   * Revalidates the session of a reconnecting client. {@link ZabAction.SessionRevalidated} reports
+   * the result.
    */
-  List<ZabStateMachineAction> onRevalidate(long sessionId, int timeoutMs);
+  List<ZabAction> onRevalidate(long sessionId, int timeoutMs);
 
   /**
    * Handles a completed fsync of the local transaction log.
    *
    * @param zxid the last transaction that is now durable
    */
-  default List<ZabStateMachineAction> onFsynced(long zxid) {
+  default List<ZabAction> onFsynced(long zxid) {
     return List.of();
   }
 
@@ -48,7 +48,7 @@ public sealed interface ZabRole
    * @param nowMs the monotonic clock
    * @param wallClockMs milliseconds since the Unix epoch
    */
-  default List<ZabStateMachineAction> onMessage(
+  default List<ZabAction> onMessage(
       long connection, ZabMessage message, long nowMs, long wallClockMs) {
     return List.of();
   }
@@ -58,7 +58,7 @@ public sealed interface ZabRole
    *
    * @param found whether the zxid is in the log and all later transactions can be read
    */
-  default List<ZabStateMachineAction> onLogSearched(long connection, boolean found) {
+  default List<ZabAction> onLogSearched(long connection, boolean found) {
     return List.of();
   }
 
@@ -71,12 +71,12 @@ public sealed interface ZabRole
   default void onTransferProgress(long connection, long nowMs) {}
 
   /** Handles a closed peer connection. */
-  default List<ZabStateMachineAction> onClosed(long connection) {
+  default List<ZabAction> onClosed(long connection) {
     return List.of();
   }
 
   /** Checks timeouts and sends pings. Called twice per tick. */
-  default List<ZabStateMachineAction> onTick(long nowMs) {
+  default List<ZabAction> onTick(long nowMs) {
     return List.of();
   }
 
@@ -85,7 +85,7 @@ public sealed interface ZabRole
    * must match the log before an election, because a vote carries the last logged zxid (Zab 1.0).
    * Called after the role has ended and the log is fsynced.
    */
-  default List<ZabStateMachineAction> onRoleEnded() {
+  default List<ZabAction> onRoleEnded() {
     return List.of();
   }
 

@@ -38,10 +38,10 @@ public final class ZkStandaloneRole implements ZabRole {
   }
 
   @Override
-  public List<ZabStateMachineAction> onRequest(ZkWriteRequest request, long wallClockMs) {
+  public List<ZabAction> onRequest(ZkWriteRequest request, long wallClockMs) {
     PreparedZkTxn proposal = preparer.prepare(request, pendingChanges, ++lastZxid, wallClockMs);
     proposals.add(proposal);
-    return List.of(new ZabStateMachineAction.LogPlanned(proposal));
+    return List.of(new ZabAction.LogPlanned(proposal));
   }
 
   /**
@@ -49,26 +49,25 @@ public final class ZkStandaloneRole implements ZabRole {
    * everything that is committed.
    */
   @Override
-  public List<ZabStateMachineAction> onSync(long sessionId, int cxid) {
-    return List.of(new ZabStateMachineAction.SyncDone());
+  public List<ZabAction> onSync(long sessionId, int cxid) {
+    return List.of(new ZabAction.SyncDone());
   }
 
   @Override
-  public List<ZabStateMachineAction> onRevalidate(long sessionId, int timeoutMs) {
+  public List<ZabAction> onRevalidate(long sessionId, int timeoutMs) {
     return List.of(
-        new ZabStateMachineAction.SessionRevalidated(
-            sessionId, sessions.touch(sessionId, timeoutMs)));
+        new ZabAction.SessionRevalidated(sessionId, sessions.touch(sessionId, timeoutMs)));
   }
 
   @Override
-  public List<ZabStateMachineAction> onFsynced(long zxid) {
+  public List<ZabAction> onFsynced(long zxid) {
     List<PreparedZkTxn> committed = new ArrayList<>();
     while (!proposals.isEmpty() && proposals.element().zxid() <= zxid) {
       PreparedZkTxn next = proposals.remove();
       pendingChanges.onCommitted(next);
       committed.add(next);
     }
-    return List.of(new ZabStateMachineAction.Commit(committed));
+    return List.of(new ZabAction.Commit(committed));
   }
 
   @Override

@@ -1,7 +1,7 @@
 /**
  * The leader, follower and other roles of a ZooKeeper server, implemented as state machines (Zab
  * 1.0). Their inputs are requests, messages, acknowledgements and the current time. Their output is
- * an ordered list of {@link io.castellan.server.zk.zab.ZabStateMachineAction}s.
+ * an ordered list of {@link io.castellan.server.zk.zab.ZabAction}s.
  *
  * <p>This package has no clock, I/O or threads. The ensemble lane calls it and executes the
  * actions, strictly in order. An ACKEPOCH, an ACK or a vote is listed after the disk writes that it

@@ -7,7 +7,7 @@ import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
-import io.castellan.server.net.SingleUseRequestResponder;
+import io.castellan.server.net.ResponseSlot;
 import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.auth.ZkAclChecker;
 import io.castellan.server.zk.auth.ZkAuthSchemeRegistry;
@@ -55,7 +55,7 @@ final class DeterministicZkServer {
   final ManualClock clock;
   final List<LoggedTxn> log;
   final ZkWritePipeline ensemble;
-  final ZkServerConnectionRegistry clients;
+  final ZkConnectionRegistry clients;
   private final Lane lane;
   private final Lane logLane;
   private final Lane snapshotLane;
@@ -126,9 +126,9 @@ final class DeterministicZkServer {
             snapshots,
             metrics);
     clients =
-        new ZkServerConnectionRegistry(
+        new ZkConnectionRegistry(
             ensemble,
-            new ZkSessionAndAuthConfig(
+            new ZkSessionConfig(
                 2 * TICK_MS,
                 20 * TICK_MS,
                 10_000,
@@ -188,8 +188,7 @@ final class DeterministicZkServer {
     final List<ZkOutgoingFrame> events = new ArrayList<>();
     Connect.@Nullable Response session;
     boolean closed;
-    private final ZkServerConnectionState client =
-        new ZkServerConnectionState(this, "/1.2.3.4:5", "1.2.3.4", clients);
+    private final ZkServerCnxn client = new ZkServerCnxn(this, "/1.2.3.4:5", "1.2.3.4", clients);
 
     private TestClient() {
       lane.execute(client::onConnected);
@@ -267,7 +266,7 @@ final class DeterministicZkServer {
       closed = true;
     }
 
-    private final class TestReply implements SingleUseRequestResponder {
+    private final class TestReply implements ResponseSlot {
       private final boolean isConnectResponse;
 
       TestReply(boolean isConnectResponse) {

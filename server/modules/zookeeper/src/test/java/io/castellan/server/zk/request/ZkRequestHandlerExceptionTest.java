@@ -61,7 +61,7 @@ class ZkRequestHandlerExceptionTest {
     }
 
     @Override
-    public ZkResponseBody handle(Sync.Request request, ZkServerConnectionState client) {
+    public ZkResponseBody handle(Sync.Request request, ZkServerCnxn client) {
       throw new IllegalStateException("injected failure");
     }
   }

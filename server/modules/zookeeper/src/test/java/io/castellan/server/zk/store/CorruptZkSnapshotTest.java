@@ -39,7 +39,7 @@ class CorruptZkSnapshotTest {
 
     ZkDataRecovery.Result recovered =
         new ZkDataRecovery(layout, ZkRecoveryConfig.DEFAULT, () -> 0)
-            .recover(new DigestVerifyingDataTreeLoader(new ZnodeTree(DataTreeOptions.DEFAULT)));
+            .recover(new DataTreeLoader(new ZnodeTree(DataTreeOptions.DEFAULT)));
 
     assertEquals(older, recovered.snapshot());
   }

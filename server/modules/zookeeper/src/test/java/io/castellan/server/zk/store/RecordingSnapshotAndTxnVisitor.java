@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * A visitor that records the snapshot and transactions it receives, and can also serve as a
  * snapshot source.
  */
-final class RecordingSnapshotAndTxnVisitor implements SnapshotAndTxnVisitor, ZkDatabaseSnapshot {
+final class RecordingSnapshotAndTxnVisitor implements RecoveryVisitor, ZkDatabaseSnapshot {
   record Node(String path, byte @Nullable [] data, List<Acl> acl, StatPersisted stat) {}
 
   final Map<Long, Integer> sessions = new LinkedHashMap<>();

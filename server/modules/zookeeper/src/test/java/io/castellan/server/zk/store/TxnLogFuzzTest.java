@@ -80,7 +80,7 @@ class TxnLogFuzzTest implements FuzzTarget {
   private static ZnodeTree recover(ZkDataDirLayout layout) {
     ZnodeTree tree = new ZnodeTree(SampleZkTxns.RULES);
     new ZkDataRecovery(layout, new ZkRecoveryConfig(TxnLogFixtures.MAX_LENGTH_BYTES, true), () -> 0)
-        .recover(new DigestVerifyingDataTreeLoader(tree));
+        .recover(new DataTreeLoader(tree));
     return tree;
   }
 }

@@ -122,7 +122,7 @@ class ZkDataDirectoriesTest {
     for (long digestZxid : new long[] {1, 3}) {
       for (long digest : new long[] {digestOfThree, digestOfThree + 1}) {
         ZnodeTree tree = new ZnodeTree(new DataTreeOptions(true, false, false));
-        DigestVerifyingDataTreeLoader loader = new DigestVerifyingDataTreeLoader(tree);
+        DataTreeLoader loader = new DataTreeLoader(tree);
         loader.beginLoad(0);
         loader.loadNode("/", null, Acl.OPEN, new StatPersisted(0, 0, 0, 0, 0, 0, 0, 0, 0));
         loader.loadDigest(digestZxid, new TxnDigest(TxnDigest.VERSION, digest));

@@ -100,7 +100,7 @@ class ZkSnapshotFuzzTest implements FuzzTarget {
     ZnodeTree tree = new ZnodeTree(SampleZkTxns.RULES);
     ZkSnapshotReader.read(
         new ZkDataDirLayout.ZxidFile(file, 1),
-        new DigestVerifyingDataTreeLoader(tree),
+        new DataTreeLoader(tree),
         TxnLogFixtures.MAX_LENGTH_BYTES,
         () -> 0);
     return tree;

@@ -125,8 +125,7 @@ class ImmutableDataTreeTest {
   }
 
   private static Znode node(String name) {
-    return Znode.builder(CompactZnodeNameEncoding.of(name, 0, name.length()))
-        .build("/", DataTreeOptions.DEFAULT);
+    return Znode.builder(ZnodeNames.of(name, 0, name.length())).build("/", DataTreeOptions.DEFAULT);
   }
 
   @Test
@@ -135,7 +134,7 @@ class ImmutableDataTreeTest {
     Set<String> hashSet = new HashSet<>(8);
     for (int i = 0; i < 60; i++) {
       String name = "node-" + i * 7919;
-      Znode.Builder builder = Znode.builder(CompactZnodeNameEncoding.of(name, 0, name.length()));
+      Znode.Builder builder = Znode.builder(ZnodeNames.of(name, 0, name.length()));
       builder.czxid = i;
       children = children.with(builder.build("/", DataTreeOptions.DEFAULT));
       hashSet.add(name);

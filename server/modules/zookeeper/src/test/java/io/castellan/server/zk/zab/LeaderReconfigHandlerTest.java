@@ -55,10 +55,10 @@ final class LeaderReconfigHandlerTest {
             new TxnHeader(7, 1, 2, 0, OpCode.RECONFIG.code()),
             new SetDataTxn("/zookeeper/config", new byte[0], 1),
             null);
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     handler.onCommitted(reconfig, new OutstandingProposals(), 0, actions);
     assertTrue(handler.hasResigned());
     handler.switchLeaderIfDrained(0, 0, actions);
-    assertTrue(actions.contains(new ZabStateMachineAction.SwitchLeader(SELF)), actions.toString());
+    assertTrue(actions.contains(new ZabAction.SwitchLeader(SELF)), actions.toString());
   }
 }

@@ -86,11 +86,11 @@ final class SimulatedQuorumConfigStore {
     return received.version() > quorumConfig.active().version() ? received : null;
   }
 
-  void write(ZabStateMachineAction.WriteNextConfig action) {
+  void write(ZabAction.WriteNextConfig action) {
     write(NEXT, action.next());
   }
 
-  void write(ZabStateMachineAction.ActivateConfig action) {
+  void write(ZabAction.ActivateConfig action) {
     write(ACTIVE, action.active());
   }
 

@@ -9,9 +9,9 @@ import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.server.zk.txn.PreparedZkTxn;
 import io.castellan.server.zk.txn.ZkWriteRequest;
+import io.castellan.server.zk.zab.election.ElectionStep;
 import io.castellan.server.zk.zab.election.FastLeaderElection;
 import io.castellan.server.zk.zab.election.FastLeaderElectionCandidate;
-import io.castellan.server.zk.zab.election.FastLeaderElectionStepResult;
 import io.castellan.server.zk.zab.election.FastLeaderElectionTimeouts;
 import io.castellan.server.zk.zab.election.ZabElectionResult;
 import io.castellan.zk.protocol.OpCode;
@@ -62,7 +62,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   private boolean leaving;
   private boolean adopting;
   private boolean needsFullSync;
-  private final Deque<ZabStateMachineAction> pendingActions = new ArrayDeque<>();
+  private final Deque<ZabAction> pendingActions = new ArrayDeque<>();
 
   SimulatedZabServer(SimulatedEnsemble cluster, int id) {
     this.cluster = cluster;
@@ -213,13 +213,13 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     host.after(
         disk.nextLatencyMs(),
         () -> {
-          quorumConfig.write(new ZabStateMachineAction.ActivateConfig(newer));
+          quorumConfig.write(new ZabAction.ActivateConfig(newer));
           adopting = false;
           lookForLeader();
         });
   }
 
-  private void execute(FastLeaderElection current, FastLeaderElectionStepResult output) {
+  private void execute(FastLeaderElection current, ElectionStep output) {
     if (adopting) {
       return;
     }
@@ -326,13 +326,13 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   // The following methods execute the actions that a Zab role returns.
 
-  private void execute(List<ZabStateMachineAction> newActions) {
+  private void execute(List<ZabAction> newActions) {
     if (cluster.injectedBug == InjectedZabBug.WRITES_EPOCH_BEFORE_HISTORY) {
       newActions.stream()
-          .filter(s -> s instanceof ZabStateMachineAction.WriteCurrentEpoch)
+          .filter(s -> s instanceof ZabAction.WriteCurrentEpoch)
           .forEach(pendingActions::add);
       newActions.stream()
-          .filter(s -> !(s instanceof ZabStateMachineAction.WriteCurrentEpoch))
+          .filter(s -> !(s instanceof ZabAction.WriteCurrentEpoch))
           .forEach(pendingActions::add);
     } else {
       pendingActions.addAll(newActions);
@@ -344,14 +344,12 @@ final class SimulatedZabServer implements SimulatedHost.Program {
 
   private void executePendingActions() {
     executingActions = true;
-    for (ZabStateMachineAction next = pendingActions.poll();
-        next != null;
-        next = pendingActions.poll()) {
+    for (ZabAction next = pendingActions.poll(); next != null; next = pendingActions.poll()) {
       if (!tryExecute(next)) {
         if (cluster.injectedBug != InjectedZabBug.SENDS_WITHOUT_WAITING) {
           return;
         }
-        ZabStateMachineAction diskAction = next;
+        ZabAction diskAction = next;
         host.after(disk.nextLatencyMs(), () -> executeDiskAction(diskAction));
       }
     }
@@ -362,33 +360,33 @@ final class SimulatedZabServer implements SimulatedHost.Program {
    * Executes a Zab action. Returns false if the action started a disk operation that later actions
    * must wait for.
    */
-  private boolean tryExecute(ZabStateMachineAction action) {
-    if (action instanceof ZabStateMachineAction.LogPlanned planned) {
+  private boolean tryExecute(ZabAction action) {
+    if (action instanceof ZabAction.LogPlanned planned) {
       append(planned.txn().txn());
-    } else if (action instanceof ZabStateMachineAction.Log log) {
+    } else if (action instanceof ZabAction.Log log) {
       append(log.txn());
-    } else if (action instanceof ZabStateMachineAction.Commit commit) {
+    } else if (action instanceof ZabAction.Commit commit) {
       commit.txns().forEach(this::apply);
-    } else if (action instanceof ZabStateMachineAction.Apply apply) {
+    } else if (action instanceof ZabAction.Apply apply) {
       apply(PreparedZkTxn.of(apply.txn(), tree));
-    } else if (action instanceof ZabStateMachineAction.Send send) {
+    } else if (action instanceof ZabAction.Send send) {
       send.to().forEach(connection -> send(connection, send.message()));
-    } else if (action instanceof ZabStateMachineAction.DropLearner drop) {
+    } else if (action instanceof ZabAction.DropLearner drop) {
       simulation.trace("server " + id() + " drops a learner: " + drop.reason());
       peers.close(drop.connection());
-    } else if (action instanceof ZabStateMachineAction.StartServing serve) {
+    } else if (action instanceof ZabAction.StartServing serve) {
       serve(serve);
-    } else if (action instanceof ZabStateMachineAction.RequireFullSync) {
+    } else if (action instanceof ZabAction.RequireFullSync) {
       needsFullSync = true;
-    } else if (action instanceof ZabStateMachineAction.LeaveRole leave) {
+    } else if (action instanceof ZabAction.LeaveRole leave) {
       leave(leave.reason());
-    } else if (action instanceof ZabStateMachineAction.LeaveOnStaleLeaderEpoch staleEpoch) {
+    } else if (action instanceof ZabAction.LeaveOnStaleLeaderEpoch staleEpoch) {
       leave("the leader has stale epoch " + staleEpoch.epoch());
-    } else if (action instanceof ZabStateMachineAction.SearchTxnLog search) {
+    } else if (action instanceof ZabAction.SearchTxnLog search) {
       host.after(
           disk.nextLatencyMs(),
           () -> execute(role.onLogSearched(search.connection(), isLogged(search.zxid()))));
-    } else if (action instanceof ZabStateMachineAction.SendFromTxnLog sendFromLog) {
+    } else if (action instanceof ZabAction.SendFromTxnLog sendFromLog) {
       cluster.checker.txnLogSyncs++;
       for (LoggedTxn txn : List.copyOf(disk.log())) {
         if (txn.zxid() > sendFromLog.afterZxid() && txn.zxid() < sendFromLog.untilZxid()) {
@@ -396,24 +394,24 @@ final class SimulatedZabServer implements SimulatedHost.Program {
           send(sendFromLog.connection(), new ZabMessage.Commit(txn.zxid()));
         }
       }
-    } else if (action instanceof ZabStateMachineAction.SwitchLeader switchLeader) {
+    } else if (action instanceof ZabAction.SwitchLeader switchLeader) {
       switchLeader(switchLeader.leader());
-    } else if (action instanceof ZabStateMachineAction.Fsync
+    } else if (action instanceof ZabAction.Fsync
         && cluster.injectedBug == InjectedZabBug.SKIPS_HISTORY_FSYNC) {
       return true;
-    } else if (action instanceof ZabStateMachineAction.SessionRevalidated revalidated) {
+    } else if (action instanceof ZabAction.SessionRevalidated revalidated) {
       sessions.respond(
           revalidated.sessionId(), SimulatedSessionTracker.REVALIDATE_CXID, revalidated.valid());
-    } else if (!(action instanceof ZabStateMachineAction.SyncDone)) {
+    } else if (!(action instanceof ZabAction.SyncDone)) {
       if (cluster.injectedBug == InjectedZabBug.SENDS_WITHOUT_WAITING) {
         return false;
       }
-      ZabStateMachineAction diskAction = action;
+      ZabAction diskAction = action;
       host.after(
           disk.nextLatencyMs(),
           () -> {
             executeDiskAction(diskAction);
-            if (!(diskAction instanceof ZabStateMachineAction.Fsync)) {
+            if (!(diskAction instanceof ZabAction.Fsync)) {
               executePendingActions();
             }
           });
@@ -422,32 +420,32 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return true;
   }
 
-  private void executeDiskAction(ZabStateMachineAction action) {
-    if (action instanceof ZabStateMachineAction.WriteAcceptedEpoch write) {
+  private void executeDiskAction(ZabAction action) {
+    if (action instanceof ZabAction.WriteAcceptedEpoch write) {
       acceptedEpoch = write.epoch();
       write(
           "accepted",
           write.epoch(),
           cluster.injectedBug == InjectedZabBug.SKIPS_ACCEPTED_EPOCH_FSYNC);
-    } else if (action instanceof ZabStateMachineAction.WriteCurrentEpoch write) {
+    } else if (action instanceof ZabAction.WriteCurrentEpoch write) {
       currentEpoch = write.epoch();
       write(
           "current",
           write.epoch(),
           cluster.injectedBug == InjectedZabBug.SKIPS_CURRENT_EPOCH_FSYNC);
       maybeCrashSoon();
-    } else if (action instanceof ZabStateMachineAction.WriteNextConfig proposal) {
+    } else if (action instanceof ZabAction.WriteNextConfig proposal) {
       quorumConfig.write(proposal);
       updateElectionConfig();
-    } else if (action instanceof ZabStateMachineAction.ActivateConfig activation) {
+    } else if (action instanceof ZabAction.ActivateConfig activation) {
       cluster.checker.configurations.add(activation.active().version());
       quorumConfig.write(activation);
       updateElectionConfig();
-    } else if (action instanceof ZabStateMachineAction.TruncateTo truncate) {
+    } else if (action instanceof ZabAction.TruncateTo truncate) {
       truncate(truncate.zxid());
-    } else if (action instanceof ZabStateMachineAction.InstallSnapshot install) {
+    } else if (action instanceof ZabAction.InstallSnapshot install) {
       install(install.image());
-    } else if (action instanceof ZabStateMachineAction.Fsync) {
+    } else if (action instanceof ZabAction.Fsync) {
       disk.fsync(host, this::executePendingActions);
     }
   }
@@ -579,7 +577,7 @@ final class SimulatedZabServer implements SimulatedHost.Program {
     return Zxid.isFirst(tree.lastZxid()) ? 0 : tree.lastZxid();
   }
 
-  private void serve(ZabStateMachineAction.StartServing serve) {
+  private void serve(ZabAction.StartServing serve) {
     simulation.trace("server " + id() + " " + role.mode() + " serves in epoch " + serve.epoch());
     serving = true;
     servingPeriod++;
@@ -619,14 +617,14 @@ final class SimulatedZabServer implements SimulatedHost.Program {
   }
 
   private void afterLeaving(Runnable next) {
-    List<ZabStateMachineAction> finalActions =
+    List<ZabAction> finalActions =
         cluster.injectedBug == InjectedZabBug.VOTES_BELOW_LAST_LOGGED_ZXID
             ? List.of()
             : role.onRoleEnded();
     role = new ZabLookingRole();
     serving = false;
     execute(finalActions);
-    execute(List.of(new ZabStateMachineAction.Fsync()));
+    execute(List.of(new ZabAction.Fsync()));
     afterPendingActions(() -> onLeft(next));
   }
 

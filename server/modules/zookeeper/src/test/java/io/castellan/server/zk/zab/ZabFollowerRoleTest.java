@@ -44,19 +44,18 @@ class ZabFollowerRoleTest {
         null);
   }
 
-  private List<ZabStateMachineAction> receive(ZabMessage... messages) {
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+  private List<ZabAction> receive(ZabMessage... messages) {
+    List<ZabAction> actions = new ArrayList<>();
     for (ZabMessage message : messages) {
       actions.addAll(follower.onMessage(ZabRole.LEADER_CONNECTION, message, 0, 0));
     }
     return actions;
   }
 
-  private static List<Long> acknowledged(List<ZabStateMachineAction> actions) {
+  private static List<Long> acknowledged(List<ZabAction> actions) {
     List<Long> zxids = new ArrayList<>();
-    for (ZabStateMachineAction action : actions) {
-      if (action instanceof ZabStateMachineAction.Send send
-          && send.message() instanceof ZabMessage.Ack ack) {
+    for (ZabAction action : actions) {
+      if (action instanceof ZabAction.Send send && send.message() instanceof ZabMessage.Ack ack) {
         zxids.add(ack.zxid());
       }
     }
@@ -96,7 +95,7 @@ class ZabFollowerRoleTest {
   void skipsProposalsAlreadyContainedInSnapshot() {
     ZkSnapshotContents state =
         new ZkSnapshotContents(FIRST + 2, Map.of(), new ZnodeTree(RULES).image());
-    List<ZabStateMachineAction> actions =
+    List<ZabAction> actions =
         receive(
             new ZabMessage.LeaderInfo(1),
             new ZabMessage.Snap(state),
@@ -110,15 +109,14 @@ class ZabFollowerRoleTest {
             new ZabMessage.UpToDate());
 
     assertEquals(
-        List.of(),
-        actions.stream().filter(ZabStateMachineAction.LeaveRole.class::isInstance).toList());
+        List.of(), actions.stream().filter(ZabAction.LeaveRole.class::isInstance).toList());
     assertEquals(
         // Expect the transaction to be logged without its digest. The leader's snapshot may be
         // fuzzy, so that digest might not match the follower's tree.
         List.of(txn(FIRST + 3)),
         actions.stream()
-            .filter(ZabStateMachineAction.Log.class::isInstance)
-            .map(action -> ((ZabStateMachineAction.Log) action).txn())
+            .filter(ZabAction.Log.class::isInstance)
+            .map(action -> ((ZabAction.Log) action).txn())
             .toList());
   }
 
@@ -149,7 +147,7 @@ class ZabFollowerRoleTest {
             new QuorumTimeouts(2000, 10, 5),
             Map::of,
             0);
-    List<ZabStateMachineAction> actions = new ArrayList<>();
+    List<ZabAction> actions = new ArrayList<>();
     for (ZabMessage message :
         List.of(
             new ZabMessage.LeaderInfo(1),
@@ -160,12 +158,10 @@ class ZabFollowerRoleTest {
     }
 
     assertEquals(
-        new ZabStateMachineAction.LeaveRole(
-            "a new config changed the leader or this server's role"),
+        new ZabAction.LeaveRole("a new config changed the leader or this server's role"),
         actions.get(actions.size() - 1));
     assertEquals(
-        List.of(),
-        actions.stream().filter(ZabStateMachineAction.StartServing.class::isInstance).toList());
+        List.of(), actions.stream().filter(ZabAction.StartServing.class::isInstance).toList());
   }
 
   /**
@@ -182,11 +178,11 @@ class ZabFollowerRoleTest {
         new ZabMessage.Commit(FIRST + 1),
         new ZabMessage.UpToDate());
     assertEquals(
-        List.of(new ZabStateMachineAction.Log(txn(FIRST + 2))),
+        List.of(new ZabAction.Log(txn(FIRST + 2))),
         receive(new ZabMessage.Proposal(txn(FIRST + 2))));
     assertEquals(
         List.of(
-            new ZabStateMachineAction.LeaveRole(
+            new ZabAction.LeaveRole(
                 "zxid out of sequence: transaction 0x100000004 was proposed after 0x100000002")),
         receive(new ZabMessage.Proposal(txn(FIRST + 4))));
   }

@@ -64,8 +64,8 @@ class ZabLeaderRoleTest {
     return leader;
   }
 
-  private static boolean leavesRole(List<ZabStateMachineAction> actions) {
-    return actions.stream().anyMatch(ZabStateMachineAction.LeaveRole.class::isInstance);
+  private static boolean leavesRole(List<ZabAction> actions) {
+    return actions.stream().anyMatch(ZabAction.LeaveRole.class::isInstance);
   }
 
   /**
@@ -97,7 +97,7 @@ class ZabLeaderRoleTest {
     assertTrue(leavesRole(leader.onTick(40_000)));
   }
 
-  private static List<ZabStateMachineAction> receive(
+  private static List<ZabAction> receive(
       ZabLeaderRole leader, long connection, ZabMessage message) {
     return leader.onMessage(connection, message, 0, 0);
   }
@@ -118,8 +118,8 @@ class ZabLeaderRoleTest {
     return leader;
   }
 
-  private static List<ZabStateMachineAction> commit(ZabLeaderRole leader, long zxid) {
-    List<ZabStateMachineAction> actions = new ArrayList<>(leader.onFsynced(zxid));
+  private static List<ZabAction> commit(ZabLeaderRole leader, long zxid) {
+    List<ZabAction> actions = new ArrayList<>(leader.onFsynced(zxid));
     actions.addAll(receive(leader, LEARNER, new ZabMessage.Ack(zxid)));
     return actions;
   }
@@ -139,9 +139,8 @@ class ZabLeaderRoleTest {
 
     receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, 0, 0));
     List<ZabMessage> sent = new ArrayList<>();
-    for (ZabStateMachineAction action :
-        receive(leader, LATE_LEARNER, new ZabMessage.AckEpoch(0, 0))) {
-      sent.add(((ZabStateMachineAction.Send) action).message());
+    for (ZabAction action : receive(leader, LATE_LEARNER, new ZabMessage.AckEpoch(0, 0))) {
+      sent.add(((ZabAction.Send) action).message());
     }
     assertEquals(4, sent.size());
     assertEquals(FIRST + 1, ((ZabMessage.Proposal) sent.get(1)).zxid());
@@ -160,10 +159,9 @@ class ZabLeaderRoleTest {
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     commit(leader, FIRST + 1);
     receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, 0, 0));
-    List<ZabStateMachineAction> actions =
-        receive(leader, LATE_LEARNER, new ZabMessage.AckEpoch(0, 0));
+    List<ZabAction> actions = receive(leader, LATE_LEARNER, new ZabMessage.AckEpoch(0, 0));
     assertEquals(1, actions.size());
-    assertEquals(LATE_LEARNER, ((ZabStateMachineAction.DropLearner) actions.get(0)).connection());
+    assertEquals(LATE_LEARNER, ((ZabAction.DropLearner) actions.get(0)).connection());
   }
 
   /**
@@ -178,17 +176,17 @@ class ZabLeaderRoleTest {
         establishedLeader(new ZnodeTree(new DataTreeOptions(true, false, false)), false);
     Reconfig.Request removeServer = new Reconfig.Request(null, "1", null, -1);
     leader.onRequest(new ZkWriteRequest(CLIENT, 1, OpCode.RECONFIG, removeServer, List.of()), 0);
-    List<ZabStateMachineAction> actions = commit(leader, FIRST + 2);
+    List<ZabAction> actions = commit(leader, FIRST + 2);
 
     List<Class<?>> kinds = new ArrayList<>();
     actions.forEach(action -> kinds.add(action.getClass()));
     assertEquals(
         List.of(
-            ZabStateMachineAction.Send.class,
-            ZabStateMachineAction.Commit.class,
-            ZabStateMachineAction.ActivateConfig.class,
-            ZabStateMachineAction.Send.class,
-            ZabStateMachineAction.Commit.class),
+            ZabAction.Send.class,
+            ZabAction.Commit.class,
+            ZabAction.ActivateConfig.class,
+            ZabAction.Send.class,
+            ZabAction.Commit.class),
         kinds);
   }
 
@@ -215,11 +213,11 @@ class ZabLeaderRoleTest {
   void dropsLearnerWithImplausibleAcceptedEpoch() {
     ZabLeaderRole leader = newLeader(-1);
     for (long epoch : new long[] {Integer.MAX_VALUE, 1 << 30}) {
-      List<ZabStateMachineAction> actions =
+      List<ZabAction> actions =
           receive(leader, LATE_LEARNER, new ZabMessage.LearnerInfo(1, false, epoch, 0));
       assertEquals(
           List.of(
-              new ZabStateMachineAction.DropLearner(
+              new ZabAction.DropLearner(
                   LATE_LEARNER,
                   "the learner's acceptedEpoch "
                       + epoch

@@ -23,9 +23,8 @@ import org.jspecify.annotations.Nullable;
  * machine, owned by the one thread that feeds it events.
  *
  * <p>Each event is routed to {@link PartitionStateMachine}, {@link ReassignmentManager}, {@link
- * IsrChangeProcessor}, {@link PartitionLeaderElectionManager} or {@link TopicDeletionManager},
- * which share a {@link ControllerContext}. Their effects are returned as one {@link
- * ControllerEventSideEffects}.
+ * IsrChangeProcessor}, {@link LeaderElectionManager} or {@link TopicDeletionManager}, which share a
+ * {@link ControllerContext}. Their effects are returned as one {@link ControllerEventSideEffects}.
  */
 public final class ControllerStateMachine {
   /** The sentinel leader epoch in a StopReplica request for a topic that is being deleted. */
@@ -36,7 +35,7 @@ public final class ControllerStateMachine {
   private final ReassignmentManager reassignments;
   private final PartitionStateMachine partitionStateMachine;
   private final IsrChangeProcessor isrChanges;
-  private final PartitionLeaderElectionManager elections;
+  private final LeaderElectionManager elections;
   private final TopicDeletionManager deletions;
 
   public ControllerStateMachine(ControllerConfig config) {
@@ -45,7 +44,7 @@ public final class ControllerStateMachine {
     this.reassignments = new ReassignmentManager(context, topicWriter);
     this.partitionStateMachine = new PartitionStateMachine(context, reassignments);
     this.isrChanges = new IsrChangeProcessor(context, partitionStateMachine);
-    this.elections = new PartitionLeaderElectionManager(context, partitionStateMachine);
+    this.elections = new LeaderElectionManager(context, partitionStateMachine);
     this.deletions = new TopicDeletionManager(context, reassignments);
   }
 
@@ -524,15 +523,15 @@ public final class ControllerStateMachine {
   }
 
   /**
-   * Starts leader elections. {@link PartitionLeaderElectionManager#electionStatus} returns the
-   * outcome once the partitions have no pending writes.
+   * Starts leader elections. {@link LeaderElectionManager#electionStatus} returns the outcome once
+   * the partitions have no pending writes.
    */
   public ControllerEventSideEffects onElection(
       ElectionType type, Collection<TopicPartition> partitions) {
     return process(output -> elections.elect(type, partitions, output));
   }
 
-  public PartitionLeaderElectionManager elections() {
+  public LeaderElectionManager elections() {
     return elections;
   }
 

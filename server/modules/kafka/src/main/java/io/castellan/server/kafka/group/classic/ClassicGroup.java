@@ -4,10 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
 import io.castellan.server.kafka.group.common.GroupKind;
-import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import java.util.ArrayList;
 import java.util.List;
@@ -219,9 +219,9 @@ public final class ClassicGroup implements Group {
   }
 
   @Override
-  public OffsetCommitPartitionValidator validateOffsetCommit(
+  public CommitPartitionValidator validateOffsetCommit(
       OffsetCommitterIdentity committer, long nowMs) {
-    return OffsetCommitPartitionValidator.all(
+    return CommitPartitionValidator.all(
         committer.inTransaction()
             ? validateTransactionalCommit(committer)
             : validateNonTransactionalCommit(committer, nowMs));
@@ -427,7 +427,7 @@ public final class ClassicGroup implements Group {
 
   @Override
   public @Nullable Set<String> subscribedTopics() {
-    return ClassicGroupSubscriptionParser.topicsOf(describe());
+    return ClassicSubscriptionParser.topicsOf(describe());
   }
 
   @Override

@@ -66,8 +66,7 @@ public interface Group {
    * Validates an offset commit. In a classic group, a valid non-transactional commit also renews
    * the member's session.
    */
-  OffsetCommitPartitionValidator validateOffsetCommit(
-      OffsetCommitterIdentity committer, long nowMs);
+  CommitPartitionValidator validateOffsetCommit(OffsetCommitterIdentity committer, long nowMs);
 
   /** Validates the member id and epoch of an offset fetch. */
   ErrorCode validateOffsetFetch(@Nullable String memberId, int memberEpoch);

@@ -18,24 +18,24 @@ public final class OffsetEpochValidator {
    *
    * @param readersOf returns the assignment elements that commit offsets for a partition
    */
-  public static <E> OffsetCommitPartitionValidator validateCommit(
+  public static <E> CommitPartitionValidator validateCommit(
       ModernGroup<?, E> group,
       OffsetCommitterIdentity committer,
       boolean classic,
       Function<TopicPartition, List<E>> readersOf) {
     int epoch = committer.generation();
     if (epoch < 0 && group.isEmpty()) {
-      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
+      return CommitPartitionValidator.all(ErrorCode.NONE);
     }
     if (!group.hasMember(committer.memberId())) {
-      return OffsetCommitPartitionValidator.all(ErrorCode.UNKNOWN_MEMBER_ID);
+      return CommitPartitionValidator.all(ErrorCode.UNKNOWN_MEMBER_ID);
     }
     if (!classic && !committer.inTransaction() && !committer.supportsEpochErrors()) {
-      return OffsetCommitPartitionValidator.all(ErrorCode.UNSUPPORTED_VERSION);
+      return CommitPartitionValidator.all(ErrorCode.UNSUPPORTED_VERSION);
     }
     MemberAssignment<E> current = group.current(committer.memberId());
     if (epoch == current.epoch()) {
-      return OffsetCommitPartitionValidator.all(ErrorCode.NONE);
+      return CommitPartitionValidator.all(ErrorCode.NONE);
     }
     // Return ILLEGAL_GENERATION to clients that do not know STALE_MEMBER_EPOCH. An older producer
     // would treat the unknown error as fatal instead of aborting its transaction.

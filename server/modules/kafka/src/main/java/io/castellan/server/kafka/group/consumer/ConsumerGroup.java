@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.Group;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOperation;
 import io.castellan.server.kafka.group.common.GroupDescription;
@@ -16,7 +17,6 @@ import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
-import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.OffsetEpochValidator;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
@@ -303,7 +303,7 @@ public final class ConsumerGroup extends ModernGroup<ConsumerGroupMember, TopicI
   }
 
   @Override
-  public OffsetCommitPartitionValidator validateOffsetCommit(
+  public CommitPartitionValidator validateOffsetCommit(
       OffsetCommitterIdentity committer, long nowMs) {
     boolean classic = classicMetadata(committer.memberId()) != null;
     return OffsetEpochValidator.validateCommit(this, committer, classic, this::withTopicId);

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.group.share;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.GroupEpoch;
 import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupField;
@@ -11,7 +12,6 @@ import io.castellan.server.kafka.group.common.GroupTable;
 import io.castellan.server.kafka.group.common.HeartbeatResult;
 import io.castellan.server.kafka.group.common.MemberHeartbeatConfig;
 import io.castellan.server.kafka.group.common.ModernGroup;
-import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.TopicIdPartition;
 import java.util.List;
@@ -309,9 +309,9 @@ public final class ShareGroup extends ModernGroup<ShareGroupMember, TopicIdParti
   }
 
   @Override
-  public OffsetCommitPartitionValidator validateOffsetCommit(
+  public CommitPartitionValidator validateOffsetCommit(
       OffsetCommitterIdentity committer, long nowMs) {
-    return OffsetCommitPartitionValidator.all(ErrorCode.GROUP_ID_NOT_FOUND);
+    return CommitPartitionValidator.all(ErrorCode.GROUP_ID_NOT_FOUND);
   }
 
   @Override

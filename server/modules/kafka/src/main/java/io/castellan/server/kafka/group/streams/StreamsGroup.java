@@ -7,13 +7,13 @@ import io.castellan.kafka.protocol.message.StreamsGroupRecord.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord.Topology;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
+import io.castellan.server.kafka.group.common.CommitPartitionValidator;
 import io.castellan.server.kafka.group.common.GroupException;
 import io.castellan.server.kafka.group.common.GroupField;
 import io.castellan.server.kafka.group.common.GroupKind;
 import io.castellan.server.kafka.group.common.GroupTable;
 import io.castellan.server.kafka.group.common.MemberAssignment;
 import io.castellan.server.kafka.group.common.ModernGroup;
-import io.castellan.server.kafka.group.common.OffsetCommitPartitionValidator;
 import io.castellan.server.kafka.group.common.OffsetCommitterIdentity;
 import io.castellan.server.kafka.group.common.OffsetEpochValidator;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -52,7 +52,7 @@ public final class StreamsGroup extends ModernGroup<MemberMetadata, AssignedTask
   final GroupField<Topology> topology = field(StreamsGroupRecords.TOPOLOGY, NO_TOPOLOGY);
   final StreamsTaskOwnerIndex owners = new StreamsTaskOwnerIndex(members);
   final StreamsTargetAssigner assigner = new StreamsTargetAssigner(this);
-  final ConfiguredStreamsTopologyCache topologyCache;
+  final TopologyCache topologyCache;
 
   private final Function<String, EffectiveStreamsGroupConfig> options;
   private final List<GroupTable<?>> tables =
@@ -72,7 +72,7 @@ public final class StreamsGroup extends ModernGroup<MemberMetadata, AssignedTask
       Supplier<ClusterImage> cluster) {
     super(id, SCHEMA, cluster, shardHandle);
     this.options = options;
-    this.topologyCache = new ConfiguredStreamsTopologyCache(cluster);
+    this.topologyCache = new TopologyCache(cluster);
   }
 
   /** Handles a StreamsGroupHeartbeat request. Responds once its changes are committed. */
@@ -211,10 +211,10 @@ public final class StreamsGroup extends ModernGroup<MemberMetadata, AssignedTask
   }
 
   @Override
-  public OffsetCommitPartitionValidator validateOffsetCommit(
+  public CommitPartitionValidator validateOffsetCommit(
       OffsetCommitterIdentity committer, long nowMs) {
     return committer.generation() < 0 && committer.inTransaction() && committer.memberId().isEmpty()
-        ? OffsetCommitPartitionValidator.all(ErrorCode.NONE)
+        ? CommitPartitionValidator.all(ErrorCode.NONE)
         : OffsetEpochValidator.validateCommit(this, committer, false, this::activeTasksOf);
   }
 

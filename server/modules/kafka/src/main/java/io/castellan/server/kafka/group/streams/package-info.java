@@ -3,10 +3,10 @@
  * its internal topics created, and assigns its tasks.
  *
  * <p>Heartbeat processing: {@link io.castellan.server.kafka.group.streams.StreamsGroup} creates a
- * {@code StreamsHeartbeatOperation}, which validates and stores the member; {@code
- * ConfiguredStreamsTopologyCache} checks the topology against the cluster's topics; {@code
- * StickyTaskAssignor} computes the target assignment; {@code StreamsAssignmentReconciler} moves the
- * member one step towards it; {@code StreamsResponseBuilder} builds the response.
+ * {@code StreamsHeartbeatOperation}, which validates and stores the member; {@code TopologyCache}
+ * checks the topology against the cluster's topics; {@code StickyTaskAssignor} computes the target
+ * assignment; {@code StreamsAssignmentReconciler} moves the member one step towards it; {@code
+ * StreamsResponseBuilder} builds the response.
  *
  * <p>Warm-up tasks are stored, loaded and reconciled, but deliberately never assigned. Apache Kafka
  * 4.4 does the same, because its clients do not run them yet.

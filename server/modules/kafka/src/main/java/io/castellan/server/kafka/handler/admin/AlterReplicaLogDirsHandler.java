@@ -9,8 +9,8 @@ import io.castellan.kafka.protocol.message.AlterReplicaLogDirs.Response.AlterRep
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.network.KafkaApiHandler;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.security.KafkaAclOperation;
@@ -60,7 +60,7 @@ public final class AlterReplicaLogDirsHandler
       }
     }
     Map<String, List<AlterReplicaLogDirPartitionResult>> topics = new LinkedHashMap<>();
-    String limitViolation = KafkaRequestResourceLimits.get().checkChanges(targets.size());
+    String limitViolation = KafkaResourceLimits.get().checkChanges(targets.size());
     if (limitViolation != null) {
       responder.reject(limitViolation);
       return;

@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics.Response.DeletableTopicResult;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -59,8 +59,8 @@ public final class DeleteTopicsHandler
       RequestContext context,
       DeleteTopics.Request request,
       KafkaRequestResponder<DeleteTopics.Response> responder) {
-    KafkaRequestEntryDeduplicator<DeleteTopics.Request.DeleteTopicState> deduplicator =
-        KafkaRequestEntryDeduplicator.of(
+    RequestDeduplicator<DeleteTopics.Request.DeleteTopicState> deduplicator =
+        RequestDeduplicator.of(
             requestedTopics(context, request),
             topic -> topic.topicId() + (topic.name() == null ? "" : "/" + topic.name()));
     List<DeleteTopics.Request.DeleteTopicState> requested = deduplicator.distinct();

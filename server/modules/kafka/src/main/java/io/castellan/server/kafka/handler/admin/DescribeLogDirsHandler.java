@@ -15,7 +15,7 @@ import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.LogDirectories;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.move.ReplicaAlterLogDirsManager;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.io.IOException;
@@ -118,7 +118,7 @@ public final class DescribeLogDirsHandler
             partition ->
                 add(topics, partition.topicPartition(), partition.view().sizeInBytes(), 0, false));
     for (LogDirMove move : mover.moves()) {
-      ThreadSafePartitionFacade partition = registry.find(move.topicPartition());
+      PartitionHandle partition = registry.find(move.topicPartition());
       LogView futureLog = move.view();
       if (partition != null
           && futureLog != null

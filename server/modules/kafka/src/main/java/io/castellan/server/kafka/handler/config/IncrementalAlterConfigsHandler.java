@@ -9,8 +9,8 @@ import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
 import io.castellan.server.kafka.handler.AdminWriteLimiter;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
@@ -63,8 +63,8 @@ public final class IncrementalAlterConfigsHandler
     OrderedAsyncResultCollector<AlterConfigsResourceResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             resources.size(), all -> responder.send(new IncrementalAlterConfigs.Response(0, all)));
-    KafkaRequestEntryDeduplicator<?> deduplicator =
-        KafkaRequestEntryDeduplicator.of(
+    RequestDeduplicator<?> deduplicator =
+        RequestDeduplicator.of(
             resources, resource -> resource.resourceType() + "/" + resource.resourceName());
     for (int i = 0; i < resources.size(); i++) {
       int slot = i;

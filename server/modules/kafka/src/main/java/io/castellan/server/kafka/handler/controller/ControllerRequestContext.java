@@ -29,7 +29,7 @@ public final class ControllerRequestContext {
   private final IntUnaryOperator onControllerEpoch;
   private final ReplicaStateChangeApplier replicaStateApplier;
   private final HostedPartitionRegistry partitions;
-  private final BrokerMetadataReadinessTracker initialMetadata;
+  private final MetadataReadiness initialMetadata;
 
   /**
    * Creates the context.
@@ -53,8 +53,7 @@ public final class ControllerRequestContext {
     this.onControllerEpoch = onControllerEpoch;
     this.replicaStateApplier = replicaStateApplier;
     this.partitions = partitions;
-    this.initialMetadata =
-        new BrokerMetadataReadinessTracker(metadataCache, topicStore, partitions);
+    this.initialMetadata = new MetadataReadiness(metadataCache, topicStore, partitions);
   }
 
   /**

@@ -9,7 +9,7 @@ import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.MBeanNamePrefix;
@@ -126,9 +126,7 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
     Map<String, IntSupplier> delayed =
         Map.of(
             "Fetch", () -> Math.max(0, delayedCount.intValue()),
-            "Produce",
-                () ->
-                    registry.all().mapToInt(ThreadSafePartitionFacade::delayedProduceCount).sum());
+            "Produce", () -> registry.all().mapToInt(PartitionHandle::delayedProduceCount).sum());
     MBeanNamePrefix purgatory = new MBeanNamePrefix("kafka.server", "DelayedOperationPurgatory");
     PerEntityMetrics<String> operations =
         metrics.forEach(

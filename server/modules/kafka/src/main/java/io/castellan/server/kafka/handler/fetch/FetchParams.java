@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 record FetchParams(
     FetchIsolation isolation,
-    @Nullable FollowerFetchProgressReporter replica,
+    @Nullable FollowerProgressReporter replica,
     String rack,
     boolean allowsFollower) {
   private static final int CONSUMER = -1;
@@ -24,7 +24,7 @@ record FetchParams(
   private static final int FIRST_WITH_RACKS = 11;
 
   static FetchParams of(Fetch.Request request, int version, ReplicationThrottle throttle) {
-    FollowerFetchProgressReporter replica = FollowerFetchProgressReporter.of(request, throttle);
+    FollowerProgressReporter replica = FollowerProgressReporter.of(request, throttle);
     boolean consumer = replica == null && request.replicaId() == CONSUMER;
     return new FetchParams(
         // Followers and debugging consumers (replica ID -2) read up to the log end offset.

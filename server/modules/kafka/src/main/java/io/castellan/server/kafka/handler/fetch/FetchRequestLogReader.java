@@ -16,8 +16,8 @@ import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.BrokerTopicMetrics;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
@@ -49,10 +49,10 @@ final class FetchRequestLogReader {
   private final FetchContext fetchContext;
   private final FetchParams params;
   private final FetchIsolation isolation;
-  private final @Nullable FollowerFetchProgressReporter replica;
+  private final @Nullable FollowerProgressReporter replica;
   private final boolean byId;
   private final List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
-  private final List<FollowerFetchProgressReporter.CaughtUpPartition> caughtUp = new ArrayList<>();
+  private final List<FollowerProgressReporter.CaughtUpPartition> caughtUp = new ArrayList<>();
   private final List<PartitionFetchResult> results;
   private final BlockingFetchPartitionReads deferredReads = new BlockingFetchPartitionReads();
   private int remainingBytes;
@@ -122,7 +122,7 @@ final class FetchRequestLogReader {
     Fetch.Request.Partition requested = target.request();
     LocalPartitionLookup.Result found =
         partitions.findReadable(topic, requested.partition(), params.allowsFollower());
-    ThreadSafePartitionFacade partition = found.partition();
+    PartitionHandle partition = found.partition();
     if (partition == null) {
       return PartitionFetchResult.failed(topic, target, found.error());
     }
@@ -173,7 +173,7 @@ final class FetchRequestLogReader {
             view.lastStableOffset() < view.highWatermark());
     if (replica != null && replica.isCaughtUp(role, view, requested)) {
       caughtUp.add(
-          new FollowerFetchProgressReporter.CaughtUpPartition(
+          new FollowerProgressReporter.CaughtUpPartition(
               target, partition, role.leaderEpoch(), view, watch));
     } else {
       watches.add(watch);
@@ -197,10 +197,7 @@ final class FetchRequestLogReader {
   }
 
   private PartitionFetchResult readOrDefer(
-      String topic,
-      FetchRequestPartition target,
-      ThreadSafePartitionFacade partition,
-      LogView view) {
+      String topic, FetchRequestPartition target, PartitionHandle partition, LogView view) {
     boolean mustDefer =
         (!deferredReads.isEmpty() || needsConversion())
             && view.hasRecordsAt(target.request().fetchOffset(), isolation);
@@ -228,8 +225,7 @@ final class FetchRequestLogReader {
    * Reads a partition that the event loop skipped, and loads its records into the page cache unless
    * they will be down-converted. May block on disk.
    */
-  void readDeferred(
-      BlockingFetchPartitionReads.Read read, ColdFetchRecords backfill) {
+  void readDeferred(BlockingFetchPartitionReads.Read read, ColdFetchRecords backfill) {
     PartitionFetchResult result =
         // If the log was truncated while this read was queued, the broker has lost leadership, so
         // fail the read.
@@ -321,7 +317,7 @@ final class FetchRequestLogReader {
    * Checks that the client's Fetch version supports the topic's compression codec and message
    * format. Returns {@code NONE} if it does, otherwise the error to send.
    */
-  private ErrorCode checkFormatSupport(ThreadSafePartitionFacade partition) {
+  private ErrorCode checkFormatSupport(PartitionHandle partition) {
     if (context.version() < FIRST_WITH_ZSTD
         && partition.config().compressionType().equals(Compression.ZSTD.codecName())) {
       return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE;
@@ -393,12 +389,10 @@ final class FetchRequestLogReader {
       // watches all its partitions for new records.
       return watches;
     }
-    List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate =
-        caughtUp.stream()
-            .filter(FollowerFetchProgressReporter.CaughtUpPartition::isUpToDate)
-            .toList();
+    List<FollowerProgressReporter.CaughtUpPartition> upToDate =
+        caughtUp.stream().filter(FollowerProgressReporter.CaughtUpPartition::isUpToDate).toList();
     boolean parked = park(upToDate);
-    for (FollowerFetchProgressReporter.CaughtUpPartition entry : caughtUp) {
+    for (FollowerProgressReporter.CaughtUpPartition entry : caughtUp) {
       if (!parked || !entry.isUpToDate()) {
         watches.add(entry.watch());
       }
@@ -406,13 +400,11 @@ final class FetchRequestLogReader {
     return watches;
   }
 
-  private boolean park(List<FollowerFetchProgressReporter.CaughtUpPartition> upToDate) {
+  private boolean park(List<FollowerProgressReporter.CaughtUpPartition> upToDate) {
     if (replica == null
         || upToDate.isEmpty()
         || !fetchContext.park(
-            upToDate.stream()
-                .map(FollowerFetchProgressReporter.CaughtUpPartition::target)
-                .toList())) {
+            upToDate.stream().map(FollowerProgressReporter.CaughtUpPartition::target).toList())) {
       return false;
     }
     replica.park(upToDate);

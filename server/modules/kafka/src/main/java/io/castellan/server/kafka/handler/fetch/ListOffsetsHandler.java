@@ -12,8 +12,8 @@ import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
@@ -141,7 +141,7 @@ public final class ListOffsetsHandler
           partitionResponses.add(errorResult(requested, ErrorCode.INVALID_REQUEST));
           continue;
         }
-        ThreadSafePartitionFacade onDisk =
+        PartitionHandle onDisk =
             needsDiskAccess(context.version(), requested.timestamp())
                 ? partitions
                     .findReadable(topic.name(), requested.partitionIndex(), allowsFollower)

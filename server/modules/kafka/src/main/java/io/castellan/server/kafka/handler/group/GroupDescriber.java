@@ -2,8 +2,8 @@ package io.castellan.server.kafka.handler.group;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.handler.AuthorizedOperations;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
@@ -34,7 +34,7 @@ public interface GroupDescriber<R> {
       BiFunction<String, ErrorCode, R> errorResult,
       GroupDescriber<R> describer,
       Consumer<List<R>> done) {
-    KafkaRequestEntryDeduplicator<String> deduplicator = KafkaRequestEntryDeduplicator.of(groupIds);
+    RequestDeduplicator<String> deduplicator = RequestDeduplicator.of(groupIds);
     List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<R> outcomes =
         new OrderedAsyncResultCollector<>(

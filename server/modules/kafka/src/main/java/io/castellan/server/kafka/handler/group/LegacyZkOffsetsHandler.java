@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.network.KafkaRequestResourceLimits;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
+import io.castellan.server.kafka.network.KafkaResourceLimits;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import java.util.ArrayList;
@@ -89,7 +89,7 @@ final class LegacyZkOffsetsHandler {
    * Returns whether it was rejected.
    */
   private static boolean rejectIfTooMany(int partitions, KafkaRequestResponder<?> responder) {
-    String limitViolation = KafkaRequestResourceLimits.get().checkChanges(partitions);
+    String limitViolation = KafkaResourceLimits.get().checkChanges(partitions);
     if (limitViolation != null) {
       responder.reject(limitViolation);
     }

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
-import io.castellan.server.kafka.network.ClientSoftwareNameAndVersion;
+import io.castellan.server.kafka.network.ClientSoftwareInfo;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
@@ -67,7 +67,7 @@ public final class ApiVersionsHandler
   }
 
   private static boolean isValidSoftwareField(String text) {
-    return ClientSoftwareNameAndVersion.VALID_NAME_PATTERN.matcher(text).matches();
+    return ClientSoftwareInfo.VALID_NAME_PATTERN.matcher(text).matches();
   }
 
   private boolean targetsWrongBroker(ApiVersions.Request request) {

@@ -8,9 +8,9 @@ import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -64,7 +64,7 @@ public final class TxnVerifyingBatchAppender {
    * thread.
    */
   void append(
-      ThreadSafePartitionFacade partition,
+      PartitionHandle partition,
       ByteBuf records,
       AppendOptions options,
       Consumer<LogAppendResult> callback) {
@@ -83,9 +83,8 @@ public final class TxnVerifyingBatchAppender {
       partition.append(append(records, options, null, callback), options.context.taskBatcher());
       return;
     }
-    TransactionalProducerIdentity producer =
-        new TransactionalProducerIdentity(
-            transactionalId, batch.producerId(), batch.producerEpoch());
+    TxnProducer producer =
+        new TxnProducer(transactionalId, batch.producerId(), batch.producerEpoch());
     VerificationGuard guard = new VerificationGuard();
     partition.append(
         append(

@@ -5,7 +5,7 @@ import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
@@ -146,7 +146,7 @@ final class DelayedShareFetch {
       delay(missingBytes, waiter);
       return;
     }
-    ThreadSafePartitionFacade partition =
+    PartitionHandle partition =
         belowMinBytes ? member.resolve(sessionPartitions.get(index)).partition() : null;
     if (partition == null) {
       acquire(waiter);
@@ -186,7 +186,7 @@ final class DelayedShareFetch {
       }
       SharePartitionKey key = sessionPartitions.get((first + i) % sessionPartitions.size());
       ShareSessionRequestProcessor.ResolvedPartition resolved = member.resolve(key);
-      ThreadSafePartitionFacade partition = resolved.partition();
+      PartitionHandle partition = resolved.partition();
       if (partition == null) {
         responseBuilder.add(
             key, resolved.topic(), SharePartitionFetchResult.empty(resolved.error()));
@@ -227,7 +227,7 @@ final class DelayedShareFetch {
    * count is saved before the log is read, so that an append during the read also wakes the fetch;
    * see {@link DelayedFetchTrigger}.
    */
-  private void watch(ThreadSafePartitionFacade partition) {
+  private void watch(PartitionHandle partition) {
     long bytesBefore = partition.readableBytes();
     LogView view = partition.view();
     watches.add(

@@ -7,8 +7,8 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.share.ShareGroup;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
 import io.castellan.server.kafka.handler.group.GroupRouter;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -73,8 +73,8 @@ public final class DescribeShareGroupOffsetsHandler
       RequestContext context,
       DescribeShareGroupOffsets.Request request,
       KafkaRequestResponder<DescribeShareGroupOffsets.Response> responder) {
-    KafkaRequestEntryDeduplicator<DescribeShareGroupOffsets.Request.Group> deduplicator =
-        KafkaRequestEntryDeduplicator.of(
+    RequestDeduplicator<DescribeShareGroupOffsets.Request.Group> deduplicator =
+        RequestDeduplicator.of(
             request.groups(), group -> group.topics() == null ? group.groupId() : null);
     List<DescribeShareGroupOffsets.Request.Group> requested = deduplicator.distinct();
     OrderedAsyncResultCollector<DescribeShareGroupOffsets.Response.Group> outcomes =

@@ -5,7 +5,7 @@ import io.castellan.server.kafka.handler.CurrentLeaderHintCollector;
 import io.castellan.server.kafka.handler.LocalPartitionLookup;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -32,7 +32,7 @@ final class ShareSessionRequestProcessor {
 
   /** A requested partition, or the error that prevents access to it. */
   record ResolvedPartition(
-      @Nullable String topic, ErrorCode error, @Nullable ThreadSafePartitionFacade partition) {}
+      @Nullable String topic, ErrorCode error, @Nullable PartitionHandle partition) {}
 
   ShareSessionRequestProcessor(
       LocalPartitionLookup partitions,

@@ -11,7 +11,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import java.util.List;
 import java.util.function.IntSupplier;
 
@@ -61,9 +61,8 @@ public final class AddOffsetsToTxnHandler
         new TopicPartition(
             ConsumerOffsetsTopic.NAME,
             CoordinatorRouter.partitionOf(request.groupId(), offsetsPartitions.getAsInt()));
-    TransactionalProducerIdentity producer =
-        new TransactionalProducerIdentity(
-            request.transactionalId(), request.producerId(), request.producerEpoch());
+    TxnProducer producer =
+        new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
     transactions.submit(
         request.transactionalId(),
         (shard, nowMs, out) ->

@@ -17,7 +17,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -108,8 +108,8 @@ public final class AddPartitionsToTxnHandler
       responder.accept(errorForAll.apply(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED));
       return;
     }
-    TransactionalProducerIdentity producer =
-        new TransactionalProducerIdentity(
+    TxnProducer producer =
+        new TxnProducer(
             transaction.transactionalId(), transaction.producerId(), transaction.producerEpoch());
     if (transaction.verifyOnly()) {
       transactions.submit(
@@ -151,7 +151,7 @@ public final class AddPartitionsToTxnHandler
 
   private static List<TopicResult> verify(
       TransactionCoordinatorShard shard,
-      TransactionalProducerIdentity producer,
+      TxnProducer producer,
       Transaction transaction,
       int version) {
     return results(

@@ -5,9 +5,9 @@ import io.castellan.kafka.protocol.message.DescribeProducers;
 import io.castellan.kafka.protocol.message.DescribeProducers.Response.PartitionResponse;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.LocalPartitionLookup;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
@@ -46,8 +46,7 @@ public final class DescribeProducersHandler
                 topic
                     .partitionIndexes()
                     .forEach(index -> all.add(new TopicPartition(topic.name(), index))));
-    KafkaRequestEntryDeduplicator<TopicPartition> deduplicator =
-        KafkaRequestEntryDeduplicator.of(all);
+    RequestDeduplicator<TopicPartition> deduplicator = RequestDeduplicator.of(all);
     OrderedAsyncResultCollector<PartitionResponse> outcomes =
         new OrderedAsyncResultCollector<>(
             deduplicator.distinct().size(),

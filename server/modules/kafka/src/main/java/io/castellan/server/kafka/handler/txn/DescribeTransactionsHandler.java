@@ -6,8 +6,8 @@ import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TopicDa
 import io.castellan.kafka.protocol.message.DescribeTransactions.Response.TransactionState;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRouter;
-import io.castellan.server.kafka.handler.KafkaRequestEntryDeduplicator;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
+import io.castellan.server.kafka.handler.RequestDeduplicator;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -38,8 +38,7 @@ public final class DescribeTransactionsHandler
       RequestContext context,
       DescribeTransactions.Request request,
       KafkaRequestResponder<DescribeTransactions.Response> responder) {
-    KafkaRequestEntryDeduplicator<String> deduplicator =
-        KafkaRequestEntryDeduplicator.of(request.transactionalIds());
+    RequestDeduplicator<String> deduplicator = RequestDeduplicator.of(request.transactionalIds());
     List<String> ids = deduplicator.distinct();
     OrderedAsyncResultCollector<TransactionState> outcomes =
         new OrderedAsyncResultCollector<>(

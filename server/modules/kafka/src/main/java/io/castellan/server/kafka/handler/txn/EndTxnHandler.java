@@ -12,7 +12,7 @@ import io.castellan.server.kafka.txn.core.EndTxnParams;
 import io.castellan.server.kafka.txn.core.ProducerIdAndEpochResult;
 import io.castellan.server.kafka.txn.core.ProducerIdManager;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 
 /**
  * Handles EndTxn: commits or aborts a producer's transaction (KIP-98). It responds once the
@@ -25,7 +25,7 @@ public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndT
   private static final int FENCED_SINCE = 2;
   private static final int EPOCH_BUMP_SINCE = 5;
 
-  private final TxnCoordinatorRequestSubmitter submitter;
+  private final TxnRequestSubmitter submitter;
 
   /**
    * Creates the handler.
@@ -35,7 +35,7 @@ public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndT
    */
   public EndTxnHandler(
       ProducerIdManager ids, CoordinatorRouter<TransactionCoordinatorShard> transactions) {
-    this.submitter = new TxnCoordinatorRequestSubmitter(ids, transactions);
+    this.submitter = new TxnRequestSubmitter(ids, transactions);
   }
 
   @Override
@@ -56,7 +56,7 @@ public final class EndTxnHandler implements KafkaApiHandler<EndTxn.Request, EndT
     }
     EndTxnParams endRequest =
         new EndTxnParams(
-            new TransactionalProducerIdentity(
+            new TxnProducer(
                 request.transactionalId(), request.producerId(), request.producerEpoch()),
             request.committed(),
             context.version() >= EPOCH_BUMP_SINCE);

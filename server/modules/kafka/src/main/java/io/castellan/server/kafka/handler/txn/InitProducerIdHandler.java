@@ -30,7 +30,7 @@ public final class InitProducerIdHandler
   private static final int FENCED_SINCE = 4;
 
   private final ProducerIdManager ids;
-  private final TxnCoordinatorRequestSubmitter submitter;
+  private final TxnRequestSubmitter submitter;
   private final int maxTimeoutMs;
 
   /**
@@ -45,7 +45,7 @@ public final class InitProducerIdHandler
       CoordinatorRouter<TransactionCoordinatorShard> transactions,
       int maxTimeoutMs) {
     this.ids = ids;
-    this.submitter = new TxnCoordinatorRequestSubmitter(ids, transactions);
+    this.submitter = new TxnRequestSubmitter(ids, transactions);
     this.maxTimeoutMs = maxTimeoutMs;
   }
 

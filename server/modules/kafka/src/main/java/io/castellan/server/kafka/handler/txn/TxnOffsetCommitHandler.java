@@ -16,8 +16,8 @@ import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.lane.Clock;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -144,9 +144,8 @@ public final class TxnOffsetCommitHandler
         new TopicPartition(
             ConsumerOffsetsTopic.NAME,
             CoordinatorRouter.partitionOf(request.groupId(), offsets.partitions().size()));
-    TransactionalProducerIdentity producer =
-        new TransactionalProducerIdentity(
-            request.transactionalId(), request.producerId(), request.producerEpoch());
+    TxnProducer producer =
+        new TxnProducer(request.transactionalId(), request.producerId(), request.producerEpoch());
     if (version >= ADDED_SINCE) {
       partitionVerifier.add(producer, partition, callback);
     } else if (verificationEnabled.getAsBoolean()) {

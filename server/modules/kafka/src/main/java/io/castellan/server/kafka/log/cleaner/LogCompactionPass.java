@@ -1,10 +1,9 @@
 package io.castellan.server.kafka.log.cleaner;
 
-import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.EntryReader;
-import io.castellan.kafka.protocol.record.BatchDecompressor;
 import io.castellan.kafka.protocol.record.Expansion;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
@@ -125,8 +124,8 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
   }
 
   /**
-   * Groups adjacent segments that compaction merges into one, in offset order. A group holds as many
-   * as fit in one segment at their current sizes.
+   * Groups adjacent segments that compaction merges into one, in offset order. A group holds as
+   * many as fit in one segment at their current sizes.
    *
    * @param limitOffset the offset after the last segment
    */
@@ -167,7 +166,6 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
     }
     return groups;
   }
-
 
   /**
    * Returns the delete horizon for message formats 0 and 1. Tombstones are removed from the
@@ -226,7 +224,8 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
    *
    * @return false if the map filled up before the end of the batch
    */
-  private static boolean addKeys(EntryReader reader, Records entry, long from, OffsetMap map) throws InvalidRecordException {
+  private static boolean addKeys(EntryReader reader, Records entry, long from, OffsetMap map)
+      throws InvalidRecordException {
     try (reader) {
       reader.open(entry);
       while (reader.next()) {
@@ -242,7 +241,6 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
     }
     return true;
   }
-
 
   /**
    * Returns true for control batches and aborted batches, whose keys do not enter the offset map.

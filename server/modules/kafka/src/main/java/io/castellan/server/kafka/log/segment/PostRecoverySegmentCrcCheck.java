@@ -4,9 +4,9 @@ import io.castellan.server.storage.StorageException;
 
 /**
  * Verifies in the background the CRCs of the batches that crash recovery skipped. These are the
- * batches between the recovery point and the offset saved in {@code
- * ActiveSegmentRecoveryCheckpoint}. They were never fsynced, so they can be lost even without a
- * reboot, for example if the volume was detached or restored from a snapshot.
+ * batches between the recovery point and the offset saved in {@code RecoveryMark}. They were never
+ * fsynced, so they can be lost even without a reboot, for example if the volume was detached or
+ * restored from a snapshot.
  *
  * <p>One background thread calls {@link #verifyNextChunk} until all batches are verified. A reader
  * that reaches unverified batches first verifies them itself before returning them. A corrupt batch

@@ -5,7 +5,7 @@ import io.castellan.server.kafka.log.cleaner.LogCleanerBuffers;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogManager;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.metrics.MetricRegistry;
@@ -149,7 +149,7 @@ public final class LogCleaner implements AutoCloseable {
   }
 
   private void probeDisk(TopicPartition topicPartition) {
-    ThreadSafePartitionFacade partition = registry.find(topicPartition);
+    PartitionHandle partition = registry.find(topicPartition);
     if (partition != null && !logManager.isStalled(topicPartition)) {
       partition.probeDisk();
     }

@@ -4,7 +4,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.cleaner.CleanableRange;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.Partition;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
@@ -78,8 +78,7 @@ public final class LogCleanerManager {
     backoffUntilMs.values().removeIf(until -> until <= lane.clock().monotonicMs());
     LogToClean dirtiest = null;
     maxDirtyRatio = 0;
-    for (ThreadSafePartitionFacade handle :
-        (Iterable<ThreadSafePartitionFacade>) registry.all()::iterator) {
+    for (PartitionHandle handle : (Iterable<PartitionHandle>) registry.all()::iterator) {
       LogToClean candidate = toCandidate(handle.partition(), nowMs);
       if (candidate != null
           && (dirtiest == null || candidate.range.dirtyRatio() > dirtiest.range.dirtyRatio())) {
@@ -161,7 +160,7 @@ public final class LogCleanerManager {
     lane.assertOwner();
     List<LogCleanerStats.UncleanableLog> logs = new ArrayList<>();
     for (Partition partition : uncleanable.keySet()) {
-      ThreadSafePartitionFacade hosted = registry.find(partition.topicPartition());
+      PartitionHandle hosted = registry.find(partition.topicPartition());
       if (hosted != null && hosted.partition() == partition) {
         logs.add(
             new LogCleanerStats.UncleanableLog(

@@ -12,8 +12,8 @@ import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
 import io.castellan.server.kafka.partition.Partition;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaManager;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.kafka.partition.Throttler;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -123,7 +123,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
     if (target == null) {
       return ErrorCode.KAFKA_STORAGE_ERROR;
     }
-    ThreadSafePartitionFacade handle = registry.find(topicPartition);
+    PartitionHandle handle = registry.find(topicPartition);
     if (handle == null) {
       directories.setPreferredDirectory(topicPartition, target);
       return ErrorCode.REPLICA_NOT_AVAILABLE;

@@ -1,7 +1,7 @@
 /**
  * The replication state machines, which use no clock, disk or network. {@link
- * io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker} runs on the leader: it
- * tracks followers and derives the high watermark and ISR changes. {@link
+ * io.castellan.server.kafka.replication.core.IsrTracker} runs on the leader: it tracks followers
+ * and derives the high watermark and ISR changes. {@link
  * io.castellan.server.kafka.replication.core.FollowerFetchStateMachine} runs on a follower: it
  * truncates the log to a prefix of the leader's. Each instance belongs to one partition and is
  * owned by its storage lane.

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.NextReplicaFetcherStep;
-import io.castellan.server.kafka.partition.ReplicaFetcherPartitionHandle;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import org.jspecify.annotations.Nullable;
 
@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 final class PartitionFetchState {
   private static final long UNKNOWN = -1;
 
-  private final ReplicaFetcherPartitionHandle partition;
+  private final FollowerHandle partition;
   private NextReplicaFetcherStep.@Nullable SendRequest pendingRequest;
   private int firstFetchNumber;
   private boolean outOfRange;
   private long leaderEndOffset = UNKNOWN;
   private ErrorCode lastError = ErrorCode.NONE;
 
-  PartitionFetchState(ReplicaFetcherPartitionHandle partition) {
+  PartitionFetchState(FollowerHandle partition) {
     this.partition = partition;
   }
 
-  ReplicaFetcherPartitionHandle partition() {
+  FollowerHandle partition() {
     return partition;
   }
 

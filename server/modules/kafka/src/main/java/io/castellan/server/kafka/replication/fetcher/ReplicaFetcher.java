@@ -9,8 +9,8 @@ import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
+import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.NextReplicaFetcherStep;
-import io.castellan.server.kafka.partition.ReplicaFetcherPartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.netty.channel.EventLoop;
@@ -108,7 +108,7 @@ final class ReplicaFetcher {
    * leader epoch is outdated, because a partition transferred from another fetcher may arrive after
    * it was already added with a newer epoch.
    */
-  void add(ReplicaFetcherPartitionHandle partition) {
+  void add(FollowerHandle partition) {
     loop.execute(
         () -> {
           if (closed || !partition.isCurrent()) {
@@ -138,9 +138,7 @@ final class ReplicaFetcher {
    *
    * @param consumer receives each removed partition and resumes it from its log end offset
    */
-  void transferPartitions(
-      Predicate<ReplicaFetcherPartitionHandle> filter,
-      Consumer<ReplicaFetcherPartitionHandle> consumer) {
+  void transferPartitions(Predicate<FollowerHandle> filter, Consumer<FollowerHandle> consumer) {
     loop.execute(
         () -> {
           List<PartitionFetchState> moved =

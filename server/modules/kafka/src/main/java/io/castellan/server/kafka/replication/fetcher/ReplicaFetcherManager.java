@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.replication.fetcher;
 
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ReplicaFetcherPartitionHandle;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaFetcherService;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricDescriptor;
@@ -75,7 +75,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
   }
 
   @Override
-  public void addPartition(ReplicaFetcherPartitionHandle follower) {
+  public void addPartition(FollowerHandle follower) {
     if (shuttingDown && !follower.isInIsr(config.brokerId())) {
       return;
     }
@@ -128,8 +128,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
     PerEntityMetrics<HostedPartitionRegistry> manager =
         registry.forOne(partitions, MetricLabels.of("clientId", "Replica"));
     String maxLagHelp = "Largest lag in records of a follower on this broker";
-    Supplier<Long> maxLag =
-        () -> partitions.all().mapToLong(ThreadSafePartitionFacade::lag).max().orElse(0);
+    Supplier<Long> maxLag = () -> partitions.all().mapToLong(PartitionHandle::lag).max().orElse(0);
     manager.gauge(type.metric("MaxLag", maxLagHelp).jmxOnly(), hosted -> maxLag.get());
     // Export the metric to Prometheus without the clientId label, because existing queries expect
     // it to have none.
@@ -140,8 +139,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
             "FailedPartitionsCount",
             "Followers that cannot replicate because of a storage error or invalid data from the"
                 + " leader"),
-        hosted ->
-            (int) hosted.all().filter(ThreadSafePartitionFacade::hasReplicationFailed).count());
+        hosted -> (int) hosted.all().filter(PartitionHandle::hasReplicationFailed).count());
     registry
         .forEach(
             () -> partitions.all().filter(partition -> partition.role().isFollower()).toList(),
@@ -152,10 +150,10 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
                     "ConsumerLag",
                     "Records by which a follower is behind its leader, by clientId, topic and"
                         + " partition"),
-            ThreadSafePartitionFacade::lag);
+            PartitionHandle::lag);
   }
 
-  private MetricLabels followerLabels(ThreadSafePartitionFacade follower) {
+  private MetricLabels followerLabels(PartitionHandle follower) {
     TopicPartition partition = follower.topicPartition();
     return MetricLabels.of(
         "clientId", "ReplicaFetcherThread-" + index(partition) + "-" + follower.role().leader(),
@@ -163,7 +161,7 @@ public final class ReplicaFetcherManager implements ReplicaFetcherService, AutoC
         "partition", Integer.toString(partition.partition()));
   }
 
-  private Key key(ReplicaFetcherPartitionHandle follower) {
+  private Key key(FollowerHandle follower) {
     return new Key(follower.leader(), follower.logDirectory(), index(follower.topicPartition()));
   }
 

@@ -5,8 +5,8 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
+import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.NextReplicaFetcherStep;
-import io.castellan.server.kafka.partition.ReplicaFetcherPartitionHandle;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -42,7 +42,7 @@ final class ReplicaFetcherRequestBuilder {
 
   /** Returns the fetch session entry for a partition that is ready to be fetched. */
   FollowerFetchSession.Entry sessionEntry(PartitionFetchState state) {
-    ReplicaFetcherPartitionHandle partition = state.partition();
+    FollowerHandle partition = state.partition();
     NextReplicaFetcherStep.SendRequest request = Objects.requireNonNull(state.pendingRequest());
     FollowerFetchStateMachine.Fetch fetch = (FollowerFetchStateMachine.Fetch) request.step();
     return new FollowerFetchSession.Entry(

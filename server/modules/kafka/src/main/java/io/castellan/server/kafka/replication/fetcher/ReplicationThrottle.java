@@ -41,7 +41,7 @@ public final class ReplicationThrottle {
 
   private final Config config;
   private final Clock clock;
-  private final ThrottledReplicationRateMeter rate;
+  private final ReplicationRate rate;
 
   /**
    * Creates a throttle.
@@ -52,7 +52,7 @@ public final class ReplicationThrottle {
   public ReplicationThrottle(Config config, int windows, int windowSeconds, Clock clock) {
     this.config = config;
     this.clock = clock;
-    this.rate = new ThrottledReplicationRateMeter(windows, windowSeconds * 1000L);
+    this.rate = new ReplicationRate(windows, windowSeconds * 1000L);
   }
 
   /** Returns true if a rate limit is configured. */

@@ -9,7 +9,7 @@ import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
@@ -344,8 +344,7 @@ public final class ShareCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onLoaded(
-      int leaderEpoch, KeysWrittenByOpenTransactions pending, long nowMs, CoordinatorResult out) {}
+  public void onLoaded(int leaderEpoch, OpenTxnKeys pending, long nowMs, CoordinatorResult out) {}
 
   /**
    * Does nothing when a transaction commits. Share coordinators never write to {@code

@@ -12,14 +12,14 @@ import java.util.Set;
  * share partition.
  */
 final class DeadLetterWriteTracker {
-  private final SharePartitionInFlightRecords window;
+  private final InFlightRecords window;
 
   /** The offsets that members acknowledged with REJECT while this broker was leader. */
   private final Set<Long> rejected = new HashSet<>();
 
   private final Set<Long> inFlight = new HashSet<>();
 
-  DeadLetterWriteTracker(SharePartitionInFlightRecords window) {
+  DeadLetterWriteTracker(InFlightRecords window) {
     this.window = window;
   }
 

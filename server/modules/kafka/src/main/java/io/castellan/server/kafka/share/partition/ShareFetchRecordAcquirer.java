@@ -12,7 +12,7 @@ import java.util.List;
  * delivers fewer records at a time. The last attempt delivers a single record, as in Apache Kafka.
  */
 final class ShareFetchRecordAcquirer {
-  private final SharePartitionInFlightRecords window;
+  private final InFlightRecords window;
   private final ShareFetchAcquireParams request;
   private final SharePartitionConfig config;
   private final long lockDeadlineMs;
@@ -21,7 +21,7 @@ final class ShareFetchRecordAcquirer {
   private boolean finished;
 
   ShareFetchRecordAcquirer(
-      SharePartitionInFlightRecords window,
+      InFlightRecords window,
       ShareFetchAcquireParams request,
       SharePartitionConfig config,
       long nowMs) {

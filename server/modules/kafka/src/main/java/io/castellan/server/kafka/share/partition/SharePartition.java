@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  */
 public final class SharePartition {
   private final Supplier<SharePartitionConfig> config;
-  private final SharePartitionInFlightRecords window;
+  private final InFlightRecords window;
   private final SharePartitionStateWriteQueue stateWriteQueue;
   private final DeadLetterWriteTracker deadLetters;
   private long nextLockExpiryMs = Long.MAX_VALUE;
@@ -37,7 +37,7 @@ public final class SharePartition {
       PersistedSharePartitionState state,
       SharePartitionStateWriter writer) {
     this.config = config;
-    this.window = new SharePartitionInFlightRecords(state.startOffset(), state.batches());
+    this.window = new InFlightRecords(state.startOffset(), state.batches());
     this.stateWriteQueue =
         new SharePartitionStateWriteQueue(key, state.stateEpoch(), leaderEpoch, window, writer);
     this.deadLetters = new DeadLetterWriteTracker(window);

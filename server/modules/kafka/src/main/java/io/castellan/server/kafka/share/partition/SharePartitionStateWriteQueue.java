@@ -21,7 +21,7 @@ final class SharePartitionStateWriteQueue {
   private final SharePartitionKey key;
   private final int stateEpoch;
   private final int leaderEpoch;
-  private final SharePartitionInFlightRecords window;
+  private final InFlightRecords window;
   private final SharePartitionStateWriter writer;
   private PendingWrite queued = new PendingWrite();
   private @Nullable PendingWrite sent;
@@ -61,7 +61,7 @@ final class SharePartitionStateWriteQueue {
       SharePartitionKey key,
       int stateEpoch,
       int leaderEpoch,
-      SharePartitionInFlightRecords window,
+      InFlightRecords window,
       SharePartitionStateWriter writer) {
     this.key = key;
     this.stateEpoch = stateEpoch;

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.netty.buffer.ByteBuf;
@@ -54,7 +54,7 @@ public final class DeadLetterBatchSender {
    * @param callback receives an error message, or an empty string on success
    */
   void send(TopicImage topic, int partitionIndex, ByteBuf batch, Consumer<String> callback) {
-    ThreadSafePartitionFacade hosted = partitions.find(topic.name(), partitionIndex);
+    PartitionHandle hosted = partitions.find(topic.name(), partitionIndex);
     if (hosted != null && hosted.role().isLeader()) {
       hosted.append(
           new PartitionAppendRequest(

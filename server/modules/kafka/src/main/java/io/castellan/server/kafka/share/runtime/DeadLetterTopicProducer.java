@@ -2,7 +2,7 @@ package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.lane.Lane;
@@ -66,7 +66,7 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
   @Override
   public void write(
       SharePartitionKey key,
-      ThreadSafePartitionFacade source,
+      PartitionHandle source,
       DeadLetterOffsetRange records,
       Runnable onComplete) {
     new WriteTask(key, source, records, onComplete).run(WriteTask::writeNext);
@@ -75,7 +75,7 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
   /** Writes one range of records to the dead-letter topic, a batch at a time. */
   private final class WriteTask {
     private final SharePartitionKey key;
-    private final ThreadSafePartitionFacade source;
+    private final PartitionHandle source;
     private final DeadLetterOffsetRange records;
     private final Runnable onComplete;
     private long next;
@@ -84,7 +84,7 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
 
     WriteTask(
         SharePartitionKey key,
-        ThreadSafePartitionFacade source,
+        PartitionHandle source,
         DeadLetterOffsetRange records,
         Runnable onComplete) {
       this.key = key;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.share.runtime;
 
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
 
@@ -15,7 +15,7 @@ public interface DeadLetterWriter {
    */
   void write(
       SharePartitionKey key,
-      ThreadSafePartitionFacade source,
+      PartitionHandle source,
       DeadLetterOffsetRange records,
       Runnable onComplete);
 }

@@ -8,7 +8,7 @@ import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayList;
@@ -90,7 +90,7 @@ public final class PartitionHighWatermarkLookup {
         new HashMap<>();
     ClusterImage image = cluster.get();
     for (TopicPartition partition : requested) {
-      ThreadSafePartitionFacade hosted = partitions.find(partition);
+      PartitionHandle hosted = partitions.find(partition);
       if (hosted != null && hosted.role().isLeader()) {
         offsets.put(
             partition,

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRuntime;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.coordinator.ShareCoordinatorShard;
 import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
 import io.castellan.server.lane.Lane;
@@ -63,7 +63,7 @@ public final class ShareGroupStateTopicPruner {
   }
 
   private void run() {
-    for (ThreadSafePartitionFacade partition : partitions.ofTopic(ShareGroupStateTopic.NAME)) {
+    for (PartitionHandle partition : partitions.ofTopic(ShareGroupStateTopic.NAME)) {
       LogView view = partition.view();
       int partitionIndex = partition.topicPartition().partition();
       long records = view.logEndOffset() - view.logStartOffset();
@@ -79,7 +79,7 @@ public final class ShareGroupStateTopicPruner {
    * Writes a snapshot of every share partition to the share state log, and then deletes the older
    * records, which the snapshots make redundant.
    */
-  private void prune(ThreadSafePartitionFacade partition, int partitionIndex, long until) {
+  private void prune(PartitionHandle partition, int partitionIndex, long until) {
     runtime.submit(
         partitionIndex,
         (shard, nowMs, out) ->
@@ -98,7 +98,7 @@ public final class ShareGroupStateTopicPruner {
    * Deletes the records below offset {@code until} from a {@code __share_group_state} partition.
    * Thread-safe.
    */
-  void delete(ThreadSafePartitionFacade partition, int partitionIndex, long until) {
+  void delete(PartitionHandle partition, int partitionIndex, long until) {
     partition.deleteRecords(
         until,
         TIMEOUT_MS,

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
@@ -36,8 +36,7 @@ public final class SharePartitionManager implements AutoCloseable {
    * Maps each share partition to the holder of its in-memory state. An entry is accessed only on
    * the lane of its share partition.
    */
-  private final Map<SharePartitionKey, SharePartitionStateCacheEntry> holders =
-      new ConcurrentHashMap<>();
+  private final Map<SharePartitionKey, CachedSharePartition> holders = new ConcurrentHashMap<>();
 
   private final AtomicBoolean started = new AtomicBoolean();
 
@@ -60,7 +59,7 @@ public final class SharePartitionManager implements AutoCloseable {
   }
 
   private interface HolderAction {
-    void run(SharePartitionStateCacheEntry holder);
+    void run(CachedSharePartition holder);
   }
 
   private Lane lane(SharePartitionKey key) {
@@ -78,7 +77,7 @@ public final class SharePartitionManager implements AutoCloseable {
                 holders.computeIfAbsent(
                     key,
                     absent ->
-                        new SharePartitionStateCacheEntry(
+                        new CachedSharePartition(
                             key,
                             lane,
                             persister,
@@ -102,7 +101,7 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   public void fetch(
       SharePartitionKey key,
-      ThreadSafePartitionFacade partition,
+      PartitionHandle partition,
       ShareFetchAcquireParams request,
       int maxBytes,
       boolean isRetry,
@@ -153,16 +152,13 @@ public final class SharePartitionManager implements AutoCloseable {
    * an error it reports {@code wantedBytes}, so that the fetch stops waiting and returns the error.
    */
   public void readyBytes(
-      SharePartitionKey key,
-      ThreadSafePartitionFacade partition,
-      int wantedBytes,
-      IntConsumer ready) {
+      SharePartitionKey key, PartitionHandle partition, int wantedBytes, IntConsumer ready) {
     readyBytes(key, partition, wantedBytes, false, ready);
   }
 
   private void readyBytes(
       SharePartitionKey key,
-      ThreadSafePartitionFacade partition,
+      PartitionHandle partition,
       int wantedBytes,
       boolean isRetry,
       IntConsumer ready) {
@@ -198,10 +194,7 @@ public final class SharePartitionManager implements AutoCloseable {
    * wait for a disk, because it also serves partitions on other disks.
    */
   private static void loadFromDisk(
-      ThreadSafePartitionFacade partition,
-      SharePartitionConfig config,
-      long offset,
-      Runnable onDone) {
+      PartitionHandle partition, SharePartitionConfig config, long offset, Runnable onDone) {
     partition
         .diskReadExecutor()
         .execute(
@@ -238,7 +231,7 @@ public final class SharePartitionManager implements AutoCloseable {
    */
   public void acknowledge(
       SharePartitionKey key,
-      ThreadSafePartitionFacade partition,
+      PartitionHandle partition,
       String memberId,
       List<AcknowledgementBatch> batches,
       Consumer<ErrorCode> callback) {
@@ -273,7 +266,7 @@ public final class SharePartitionManager implements AutoCloseable {
     lane(key)
         .execute(
             () -> {
-              SharePartitionStateCacheEntry holder = holders.get(key);
+              CachedSharePartition holder = holders.get(key);
               if (holder != null) {
                 holder.runIfLoaded(
                     (sharePartition, handle, config, nowMs) ->
@@ -289,7 +282,7 @@ public final class SharePartitionManager implements AutoCloseable {
         lane(key)
             .execute(
                 () -> {
-                  SharePartitionStateCacheEntry holder = holders.get(key);
+                  CachedSharePartition holder = holders.get(key);
                   if (holder != null) {
                     holder.evict();
                   }

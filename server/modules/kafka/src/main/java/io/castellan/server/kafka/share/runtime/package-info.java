@@ -3,8 +3,8 @@
  * fetches, and calls the local or remote share coordinators.
  *
  * <p>{@link io.castellan.server.kafka.share.runtime.SharePartitionManager} has a {@link
- * io.castellan.server.kafka.share.runtime.SharePartitionStateCacheEntry} for each share partition
- * on this broker. The delivery logic is in {@code SharePartition}. A lane runs one task at a time,
+ * io.castellan.server.kafka.share.runtime.CachedSharePartition} for each share partition on this
+ * broker. The delivery logic is in {@code SharePartition}. A lane runs one task at a time,
  * including log reads, so two members never fetch the same records; Apache Kafka uses a lock for
  * that.
  */

@@ -39,7 +39,7 @@ final class ConcurrentTxnRequestQueue {
    */
   record DeferredRequest(long deadlineMs, RetriableRequest request, Consumer<ErrorCode> onError) {}
 
-  private final Set<TransactionMetadataCacheEntry> entriesWithWaiters = new LinkedHashSet<>();
+  private final Set<TxnCacheEntry> entriesWithWaiters = new LinkedHashSet<>();
   private long wakeAtMs = Long.MAX_VALUE;
 
   /**
@@ -55,11 +55,7 @@ final class ConcurrentTxnRequestQueue {
    * CONCURRENT_TRANSACTIONS instead if its deadline has passed or too many requests are already
    * queued.
    */
-  void defer(
-      TransactionMetadataCacheEntry entry,
-      DeferredRequest request,
-      long nowMs,
-      CoordinatorResult out) {
+  void defer(TxnCacheEntry entry, DeferredRequest request, long nowMs, CoordinatorResult out) {
     if (request.deadlineMs <= nowMs || entry.waiting.size() >= MAX_PER_ID) {
       out.respond(request.onError, ErrorCode.CONCURRENT_TRANSACTIONS);
       return;
@@ -70,7 +66,7 @@ final class ConcurrentTxnRequestQueue {
   }
 
   /** Retries the deferred requests of a transactional id whose state has changed. */
-  void onChange(TransactionMetadataCacheEntry entry, long nowMs, CoordinatorResult out) {
+  void onChange(TxnCacheEntry entry, long nowMs, CoordinatorResult out) {
     if (entry.waiting.isEmpty()) {
       return;
     }
@@ -90,7 +86,7 @@ final class ConcurrentTxnRequestQueue {
       return;
     }
     wakeAtMs = Long.MAX_VALUE;
-    for (TransactionMetadataCacheEntry entry : List.copyOf(entriesWithWaiters)) {
+    for (TxnCacheEntry entry : List.copyOf(entriesWithWaiters)) {
       ArrayDeque<DeferredRequest> waiting = entry.waiting;
       while (!waiting.isEmpty() && waiting.element().deadlineMs <= nowMs) {
         out.respond(waiting.remove().onError, ErrorCode.CONCURRENT_TRANSACTIONS);
@@ -105,7 +101,7 @@ final class ConcurrentTxnRequestQueue {
 
   /** Fails all deferred requests because the coordinator has moved. */
   void onUnloaded(CoordinatorResult out) {
-    for (TransactionMetadataCacheEntry entry : entriesWithWaiters) {
+    for (TxnCacheEntry entry : entriesWithWaiters) {
       entry.waiting.forEach(waiting -> out.respond(waiting.onError, ErrorCode.NOT_COORDINATOR));
       entry.waiting.clear();
     }

@@ -11,17 +11,13 @@ import io.castellan.kafka.protocol.record.RecordBatch;
  *     producer epoch has reached its maximum; -1 if none was allocated
  */
 public record EndTxnParams(
-    TransactionalProducerIdentity producer,
-    boolean committed,
-    boolean bumpsEpoch,
-    long spareProducerId) {
+    TxnProducer producer, boolean committed, boolean bumpsEpoch, long spareProducerId) {
 
   /**
    * Creates the parameters of an EndTxn request without allocating a new producer id. A new id is
    * needed only in the rare case that the producer epoch has reached its maximum.
    */
-  public EndTxnParams(
-      TransactionalProducerIdentity producer, boolean committed, boolean bumpsEpoch) {
+  public EndTxnParams(TxnProducer producer, boolean committed, boolean bumpsEpoch) {
     this(producer, committed, bumpsEpoch, RecordBatch.NO_PRODUCER_ID);
   }
 

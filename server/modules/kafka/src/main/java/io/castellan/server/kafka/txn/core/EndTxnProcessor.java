@@ -45,7 +45,7 @@ final class EndTxnProcessor {
 
   /** Handles a new or retried EndTxn request from a producer that has not been fenced. */
   void end(
-      TransactionMetadataCacheEntry entry,
+      TxnCacheEntry entry,
       TransactionMetadata current,
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
@@ -77,7 +77,7 @@ final class EndTxnProcessor {
   }
 
   private void prepare(
-      TransactionMetadataCacheEntry entry,
+      TxnCacheEntry entry,
       TransactionMetadata current,
       EndTxnParams request,
       Consumer<ProducerIdAndEpochResult> callback,
@@ -112,8 +112,8 @@ final class EndTxnProcessor {
 
   /** Aborts an open transaction and fences its producer. */
   void fence(
-      TransactionMetadataCacheEntry entry,
-      TransactionMetadataCacheEntry.WriteCallback onPrepared,
+      TxnCacheEntry entry,
+      TxnCacheEntry.WriteCallback onPrepared,
       long nowMs,
       CoordinatorResult out) {
     TransactionMetadata current = entry.current;
@@ -134,9 +134,9 @@ final class EndTxnProcessor {
   }
 
   private void prepare(
-      TransactionMetadataCacheEntry entry,
+      TxnCacheEntry entry,
       TransactionMetadata prepared,
-      TransactionMetadataCacheEntry.WriteCallback onPrepared,
+      TxnCacheEntry.WriteCallback onPrepared,
       CoordinatorResult out) {
     entry.write(
         prepared,
@@ -154,10 +154,7 @@ final class EndTxnProcessor {
    * partitions.
    */
   void resume(
-      TransactionMetadataCacheEntry entry,
-      TransactionMetadata prepared,
-      long nowMs,
-      CoordinatorResult out) {
+      TxnCacheEntry entry, TransactionMetadata prepared, long nowMs, CoordinatorResult out) {
     entry.partitionsAwaitingMarker.clear();
     entry.partitionsAwaitingMarker.addAll(prepared.partitions());
     entry.failures = 0;
@@ -169,7 +166,7 @@ final class EndTxnProcessor {
   }
 
   private void sendMarkers(
-      TransactionMetadataCacheEntry entry, TransactionMetadata prepared, CoordinatorResult out) {
+      TxnCacheEntry entry, TransactionMetadata prepared, CoordinatorResult out) {
     entry.retryAtMs = Long.MAX_VALUE;
     out.respond(
         markerWriter::write,
@@ -188,7 +185,7 @@ final class EndTxnProcessor {
    * all markers are written, and schedules a retry for those that failed.
    */
   void onMarkers(
-      TransactionMetadataCacheEntry entry,
+      TxnCacheEntry entry,
       TxnMarkers sent,
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
@@ -220,10 +217,7 @@ final class EndTxnProcessor {
   }
 
   private void complete(
-      TransactionMetadataCacheEntry entry,
-      TransactionMetadata prepared,
-      long nowMs,
-      CoordinatorResult out) {
+      TxnCacheEntry entry, TransactionMetadata prepared, long nowMs, CoordinatorResult out) {
     entry.retryAtMs = Long.MAX_VALUE;
     entry.write(
         prepared.complete(nowMs),
@@ -235,7 +229,7 @@ final class EndTxnProcessor {
         });
   }
 
-  private void scheduleRetry(TransactionMetadataCacheEntry entry, long nowMs) {
+  private void scheduleRetry(TxnCacheEntry entry, long nowMs) {
     if (entry.retryAtMs == Long.MAX_VALUE) {
       int backoffMs =
           Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(entry.failures++, 10));
@@ -252,12 +246,12 @@ final class EndTxnProcessor {
    * Retries failed writes once their retry backoff has elapsed. This covers transaction markers as
    * well as CompleteCommit and CompleteAbort records.
    */
-  void onTime(Iterable<TransactionMetadataCacheEntry> entries, long nowMs, CoordinatorResult out) {
+  void onTime(Iterable<TxnCacheEntry> entries, long nowMs, CoordinatorResult out) {
     if (nowMs < wakeAtMs) {
       return;
     }
     wakeAtMs = Long.MAX_VALUE;
-    for (TransactionMetadataCacheEntry entry : entries) {
+    for (TxnCacheEntry entry : entries) {
       TransactionMetadata prepared = entry.current;
       if (entry.retryAtMs <= nowMs && prepared != null && !entry.writing) {
         if (entry.partitionsAwaitingMarker.isEmpty()) {

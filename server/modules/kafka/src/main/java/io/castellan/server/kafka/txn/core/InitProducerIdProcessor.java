@@ -14,17 +14,17 @@ import java.util.function.Function;
  * unless it has been fenced (KIP-360). Owned by its shard.
  */
 final class InitProducerIdProcessor {
-  private final Map<String, TransactionMetadataCacheEntry> entries;
+  private final Map<String, TxnCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
   private final ConcurrentTxnRequestQueue waiters;
   private final Account account;
-  private final Function<String, TransactionMetadataCacheEntry> newEntry;
+  private final Function<String, TxnCacheEntry> newEntry;
 
   InitProducerIdProcessor(
-      Map<String, TransactionMetadataCacheEntry> entries,
+      Map<String, TxnCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
       ConcurrentTxnRequestQueue waiters,
-      Function<String, TransactionMetadataCacheEntry> newEntry,
+      Function<String, TxnCacheEntry> newEntry,
       Account account) {
     this.account = account;
     this.entries = entries;
@@ -45,7 +45,7 @@ final class InitProducerIdProcessor {
       long deadlineMs,
       long nowMs,
       CoordinatorResult out) {
-    TransactionMetadataCacheEntry entry = entries.get(request.transactionalId());
+    TxnCacheEntry entry = entries.get(request.transactionalId());
     if (entry == null) {
       create(request, callback, nowMs, out);
       return;
@@ -83,7 +83,7 @@ final class InitProducerIdProcessor {
 
   private void defer(
       InitProducerIdParams request,
-      TransactionMetadataCacheEntry entry,
+      TxnCacheEntry entry,
       Consumer<ProducerIdAndEpochResult> callback,
       long deadlineMs,
       long nowMs,
@@ -104,7 +104,7 @@ final class InitProducerIdProcessor {
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorResult out) {
-    if (!account.admitsNew(TransactionMetadataCacheEntry.heapBytes(request.transactionalId()))) {
+    if (!account.admitsNew(TxnCacheEntry.heapBytes(request.transactionalId()))) {
       out.respond(callback, ProducerIdAndEpochResult.forError(ErrorCode.POLICY_VIOLATION));
       return;
     }
@@ -112,7 +112,7 @@ final class InitProducerIdProcessor {
       out.respond(callback, ProducerIdAndEpochResult.NEEDS_PRODUCER_ID);
       return;
     }
-    TransactionMetadataCacheEntry entry = newEntry.apply(request.transactionalId());
+    TxnCacheEntry entry = newEntry.apply(request.transactionalId());
     entries.put(entry.id, entry);
     TransactionMetadata first =
         TransactionMetadata.empty(
@@ -134,9 +134,7 @@ final class InitProducerIdProcessor {
    * Such a request is a retry of the one that was given the current id.
    */
   private static boolean isValidProducerId(
-      InitProducerIdParams request,
-      TransactionMetadataCacheEntry entry,
-      TransactionMetadata current) {
+      InitProducerIdParams request, TxnCacheEntry entry, TransactionMetadata current) {
     return request.producerId() == current.producerId()
         || (request.producerId() == entry.lastProducerId
             && TransactionMetadata.isEpochExhausted(request.epoch()));
@@ -144,7 +142,7 @@ final class InitProducerIdProcessor {
 
   private void bumpEpoch(
       InitProducerIdParams request,
-      TransactionMetadataCacheEntry entry,
+      TxnCacheEntry entry,
       TransactionMetadata current,
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,

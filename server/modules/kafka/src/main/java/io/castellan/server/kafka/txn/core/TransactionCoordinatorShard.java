@@ -9,7 +9,7 @@ import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import io.castellan.server.kafka.coordinator.CoordinatorShard;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * PrepareAbort.
  */
 public final class TransactionCoordinatorShard implements CoordinatorShard {
-  private final Map<String, TransactionMetadataCacheEntry> entries = new HashMap<>();
+  private final Map<String, TxnCacheEntry> entries = new HashMap<>();
   private final ConcurrentTxnRequestQueue waiters = new ConcurrentTxnRequestQueue();
   private final EndTxnProcessor endTxnProcessor;
   private final InitProducerIdProcessor initProcessor;
@@ -65,8 +65,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     this(options, markerWriter, useV1Records, StateBudget.unlimited(), LoadGuard.NONE);
   }
 
-  private TransactionMetadataCacheEntry newEntry(String id) {
-    return new TransactionMetadataCacheEntry(id, waiters, useV1Records, account);
+  private TxnCacheEntry newEntry(String id) {
+    return new TxnCacheEntry(id, waiters, useV1Records, account);
   }
 
   // ---- request handling ----
@@ -88,7 +88,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    * @param bumpsEpoch whether the transaction bumps the producer epoch when it ends (KIP-890)
    */
   public void addPartitions(
-      TransactionalProducerIdentity producer,
+      TxnProducer producer,
       Collection<TopicPartition> partitions,
       boolean bumpsEpoch,
       Consumer<ErrorCode> callback,
@@ -105,14 +105,14 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   private void add(
-      TransactionalProducerIdentity producer,
+      TxnProducer producer,
       Collection<TopicPartition> partitions,
       boolean bumpsEpoch,
       Consumer<ErrorCode> callback,
       long deadlineMs,
       long nowMs,
       CoordinatorResult out) {
-    TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
+    TxnCacheEntry entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || entry == null || current == null) {
@@ -129,7 +129,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
     } else if (current.state() == KafkaTransactionState.ONGOING
         && current.partitions().containsAll(partitions)) {
       out.respond(callback, ErrorCode.NONE);
-    } else if (!account.admitsGrowth(TransactionMetadataCacheEntry.heapBytes(partitions))) {
+    } else if (!account.admitsGrowth(TxnCacheEntry.heapBytes(partitions))) {
       out.respond(callback, ErrorCode.POLICY_VIOLATION);
     } else {
       entry.write(
@@ -151,8 +151,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       Consumer<ProducerIdAndEpochResult> callback,
       long nowMs,
       CoordinatorResult out) {
-    TransactionalProducerIdentity producer = request.producer();
-    TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
+    TxnProducer producer = request.producer();
+    TxnCacheEntry entry = entries.get(producer.transactionalId());
     TransactionMetadata current = entry == null ? null : entry.current;
     if (current != null && request.bumpsEpoch() && current.isEndTxnRetry(producer)) {
       out.respond(
@@ -178,8 +178,8 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
    * @return {@code NONE} if it is, {@code TRANSACTION_ABORTABLE} if it is not, or another error if
    *     the producer is invalid or its transaction is completing
    */
-  public ErrorCode verify(TransactionalProducerIdentity producer, TopicPartition partition) {
-    TransactionMetadataCacheEntry entry = entries.get(producer.transactionalId());
+  public ErrorCode verify(TxnProducer producer, TopicPartition partition) {
+    TxnCacheEntry entry = entries.get(producer.transactionalId());
     ErrorCode rejection = validateProducer(entry, producer);
     TransactionMetadata current = entry == null ? null : entry.current;
     if (rejection != ErrorCode.NONE || current == null) {
@@ -193,8 +193,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
         : ErrorCode.TRANSACTION_ABORTABLE;
   }
 
-  private static ErrorCode validateProducer(
-      @Nullable TransactionMetadataCacheEntry entry, TransactionalProducerIdentity producer) {
+  private static ErrorCode validateProducer(@Nullable TxnCacheEntry entry, TxnProducer producer) {
     TransactionMetadata current = entry == null ? null : entry.current;
     if (current == null || producer.producerId() != current.clientProducerId()) {
       return ErrorCode.INVALID_PRODUCER_ID_MAPPING;
@@ -206,7 +205,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
 
   /** Returns the metadata of a transactional id, or null if it is unknown. */
   public @Nullable TransactionMetadata transaction(String transactionalId) {
-    TransactionMetadataCacheEntry entry = entries.get(transactionalId);
+    TxnCacheEntry entry = entries.get(transactionalId);
     return entry == null ? null : entry.current;
   }
 
@@ -224,7 +223,7 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
       Map<TopicPartition, TxnMarkerOutcome> outcomes,
       long nowMs,
       CoordinatorResult out) {
-    TransactionMetadataCacheEntry entry = entries.get(sent.transactionalId());
+    TxnCacheEntry entry = entries.get(sent.transactionalId());
     if (entry != null) {
       endTxnProcessor.onMarkers(entry, sent, outcomes, nowMs, out);
     }
@@ -236,11 +235,11 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   public void replay(ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {
     loadGuard.onRecord(key.remaining() + (value == null ? 0 : value.remaining()));
     String id = TransactionStateRecordSerde.readKey(key);
-    TransactionMetadataCacheEntry replaced;
+    TxnCacheEntry replaced;
     if (value == null) {
       replaced = entries.remove(id);
     } else {
-      TransactionMetadataCacheEntry entry = newEntry(id);
+      TxnCacheEntry entry = newEntry(id);
       entry.current = TransactionStateRecordSerde.readValue(id, value);
       entry.count(entry.current);
       replaced = entries.put(id, entry);
@@ -272,10 +271,9 @@ public final class TransactionCoordinatorShard implements CoordinatorShard {
   }
 
   @Override
-  public void onLoaded(
-      int leaderEpoch, KeysWrittenByOpenTransactions pending, long nowMs, CoordinatorResult out) {
+  public void onLoaded(int leaderEpoch, OpenTxnKeys pending, long nowMs, CoordinatorResult out) {
     endTxnProcessor.setCoordinatorEpoch(leaderEpoch);
-    for (TransactionMetadataCacheEntry entry : entries.values()) {
+    for (TxnCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null && current.state().isPrepared()) {
         endTxnProcessor.resume(entry, current, nowMs, out);

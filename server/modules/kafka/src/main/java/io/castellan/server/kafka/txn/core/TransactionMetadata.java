@@ -205,7 +205,7 @@ public record TransactionMetadata(
    * false if the epoch was bumped by fencing (see {@link #prepareFence}), or if a newer producer
    * has ended a V1 transaction.
    */
-  boolean isEndTxnRetry(TransactionalProducerIdentity producer) {
+  boolean isEndTxnRetry(TxnProducer producer) {
     if (!epochBump.bumpsEpoch() || !(state.isPrepared() || state.isComplete())) {
       return false;
     }

@@ -20,7 +20,7 @@ final class TxnExpirationManager {
    */
   private static final int CHARS_PER_BATCH = 16 * 1024;
 
-  private final Map<String, TransactionMetadataCacheEntry> entries;
+  private final Map<String, TxnCacheEntry> entries;
   private final EndTxnProcessor endTxnProcessor;
   private final ConcurrentTxnRequestQueue waiters;
   private final TxnCoordinatorOptions options;
@@ -28,7 +28,7 @@ final class TxnExpirationManager {
   private long expiryCheckAtMs = Long.MAX_VALUE;
 
   TxnExpirationManager(
-      Map<String, TransactionMetadataCacheEntry> entries,
+      Map<String, TxnCacheEntry> entries,
       EndTxnProcessor endTxnProcessor,
       ConcurrentTxnRequestQueue waiters,
       TxnCoordinatorOptions options) {
@@ -71,7 +71,7 @@ final class TxnExpirationManager {
 
   private void abortTimedOut(long nowMs, CoordinatorResult out) {
     boolean anyOpen = false;
-    for (TransactionMetadataCacheEntry entry : entries.values()) {
+    for (TxnCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current == null || current.state() != KafkaTransactionState.ONGOING) {
         continue;
@@ -93,9 +93,9 @@ final class TxnExpirationManager {
   }
 
   private void deleteExpiredIds(long nowMs, CoordinatorResult out) {
-    List<TransactionMetadataCacheEntry> batch = new ArrayList<>();
+    List<TxnCacheEntry> batch = new ArrayList<>();
     int chars = 0;
-    for (TransactionMetadataCacheEntry entry : entries.values()) {
+    for (TxnCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null && !entry.writing && isExpired(current, nowMs)) {
         batch.add(entry);
@@ -120,16 +120,16 @@ final class TxnExpirationManager {
     };
   }
 
-  private void writeTombstones(List<TransactionMetadataCacheEntry> expired, CoordinatorResult out) {
+  private void writeTombstones(List<TxnCacheEntry> expired, CoordinatorResult out) {
     List<CoordinatorRecord> tombstones = new ArrayList<>(expired.size());
-    for (TransactionMetadataCacheEntry entry : expired) {
+    for (TxnCacheEntry entry : expired) {
       entry.writing = true;
       tombstones.add(TransactionStateRecordSerde.tombstone(entry.id));
     }
     out.append(
         tombstones,
         (error, nowMs, next) -> {
-          for (TransactionMetadataCacheEntry entry : expired) {
+          for (TxnCacheEntry entry : expired) {
             entry.writing = false;
             if (error == ErrorCode.NONE) {
               entries.remove(entry.id, entry);
@@ -153,7 +153,7 @@ final class TxnExpirationManager {
    * which Apache Kafka stores with the largest timeout, are for their external coordinator to end.
    */
   void abortAll(long nowMs, CoordinatorResult out) {
-    for (TransactionMetadataCacheEntry entry : entries.values()) {
+    for (TxnCacheEntry entry : entries.values()) {
       TransactionMetadata current = entry.current;
       if (current != null
           && current.state() == KafkaTransactionState.ONGOING

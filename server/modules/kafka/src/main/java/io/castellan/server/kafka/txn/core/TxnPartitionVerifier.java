@@ -13,10 +13,7 @@ public interface TxnPartitionVerifier {
    *
    * @param callback receives {@code NONE} if it is; see {@link TransactionCoordinatorShard#verify}
    */
-  void verify(
-      TransactionalProducerIdentity producer,
-      TopicPartition partition,
-      Consumer<ErrorCode> callback);
+  void verify(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> callback);
 
   /**
    * Adds a partition to a V2 transaction, starting the transaction if necessary.
@@ -24,8 +21,5 @@ public interface TxnPartitionVerifier {
    * @param callback receives {@code NONE} once the partition is added; see {@link
    *     TransactionCoordinatorShard#addPartitions}
    */
-  void add(
-      TransactionalProducerIdentity producer,
-      TopicPartition partition,
-      Consumer<ErrorCode> callback);
+  void add(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> callback);
 }

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.txn.rpc;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +23,7 @@ final class AddPartitionsToTxnBatcher {
    *
    * @param addsPartitions true to add the partitions, false to only verify them
    */
-  record BatchKey(TransactionalProducerIdentity producer, boolean addsPartitions) {}
+  record BatchKey(TxnProducer producer, boolean addsPartitions) {}
 
   /**
    * Sends a batch of partitions to the transaction coordinator in one AddPartitionsToTxn request.

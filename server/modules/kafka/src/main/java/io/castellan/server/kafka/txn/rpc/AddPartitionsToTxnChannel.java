@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.kafkaclient.BrokerClient;
 import java.util.Collection;
 import java.util.HashMap;
@@ -121,7 +121,7 @@ public final class AddPartitionsToTxnChannel {
   }
 
   private static AddPartitionsToTxn.Request.Transaction encode(PendingRequest pending) {
-    TransactionalProducerIdentity producer = pending.key.producer();
+    TxnProducer producer = pending.key.producer();
     return new AddPartitionsToTxn.Request.Transaction(
         producer.transactionalId(),
         producer.producerId(),

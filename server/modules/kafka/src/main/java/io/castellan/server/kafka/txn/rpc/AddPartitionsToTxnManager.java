@@ -9,8 +9,8 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.txn.core.TransactionCoordinatorShard;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -26,7 +26,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   private final Supplier<ClusterImage> cluster;
   private final IntSupplier brokerId;
   private final PerBrokerClientCache<AddPartitionsToTxnChannel> channels;
-  private final TxnPartitionVerificationMetrics metrics;
+  private final TxnVerificationMetrics metrics;
   private final AddPartitionsToTxnBatcher batcher = new AddPartitionsToTxnBatcher(this::send);
 
   /**
@@ -42,7 +42,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
       Supplier<ClusterImage> cluster,
       IntSupplier brokerId,
       PerBrokerClientCache<AddPartitionsToTxnChannel> channels,
-      TxnPartitionVerificationMetrics metrics) {
+      TxnVerificationMetrics metrics) {
     this.shards = shards;
     this.cluster = cluster;
     this.brokerId = brokerId;
@@ -51,10 +51,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   }
 
   @Override
-  public void verify(
-      TransactionalProducerIdentity producer,
-      TopicPartition partition,
-      Consumer<ErrorCode> callback) {
+  public void verify(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> callback) {
     batcher.submit(
         new AddPartitionsToTxnBatcher.BatchKey(producer, false),
         partition,
@@ -62,10 +59,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
   }
 
   @Override
-  public void add(
-      TransactionalProducerIdentity producer,
-      TopicPartition partition,
-      Consumer<ErrorCode> callback) {
+  public void add(TxnProducer producer, TopicPartition partition, Consumer<ErrorCode> callback) {
     batcher.submit(
         new AddPartitionsToTxnBatcher.BatchKey(producer, true), partition, metrics.timed(callback));
   }
@@ -74,7 +68,7 @@ public final class AddPartitionsToTxnManager implements TxnPartitionVerifier {
       AddPartitionsToTxnBatcher.BatchKey key,
       List<TopicPartition> partitions,
       Consumer<Function<TopicPartition, ErrorCode>> callback) {
-    TransactionalProducerIdentity producer = key.producer();
+    TxnProducer producer = key.producer();
     ClusterImage image = cluster.get();
     TopicImage topic = image.topic(TransactionStateTopic.NAME);
     PartitionImage coordinatorPartition =

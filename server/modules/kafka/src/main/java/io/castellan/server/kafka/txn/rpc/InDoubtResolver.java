@@ -3,7 +3,7 @@ package io.castellan.server.kafka.txn.rpc;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.kafka.coordinator.CoordinatorLoader;
-import io.castellan.server.kafka.coordinator.CoordinatorRecordReplayListener;
+import io.castellan.server.kafka.coordinator.ReplayListener;
 import io.castellan.server.kafka.log.TxnMarkerSearch;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
@@ -183,7 +183,7 @@ public final class InDoubtResolver implements AutoCloseable {
             image,
             coordinator,
             new CoordinatorLoader(
-                new CoordinatorRecordReplayListener() {
+                new ReplayListener() {
                   @Override
                   public void replay(
                       long offset, ByteBuffer key, @Nullable ByteBuffer value, long timestampMs) {

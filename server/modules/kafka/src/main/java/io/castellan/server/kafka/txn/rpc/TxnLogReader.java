@@ -12,7 +12,7 @@ import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClient;
@@ -62,8 +62,7 @@ public final class TxnLogReader {
 
   /** Returns {@code NONE} if the sink has received every committed record, or else the error. */
   ErrorCode read(ClusterImage image, PartitionImage partition, CoordinatorLog.BatchSink sink) {
-    ThreadSafePartitionFacade local =
-        partitions.find(TransactionStateTopic.NAME, partition.partition());
+    PartitionHandle local = partitions.find(TransactionStateTopic.NAME, partition.partition());
     if (local != null && local.role().isLeader()) {
       return localLog.read(partition.partition(), sink);
     }
@@ -108,7 +107,9 @@ public final class TxnLogReader {
     var topic =
         new ListOffsets.Request.Topic(
             TransactionStateTopic.NAME,
-            List.of(new ListOffsets.Request.Partition(partition.partition(), partition.leaderEpoch(), timestamp, 1)));
+            List.of(
+                new ListOffsets.Request.Partition(
+                    partition.partition(), partition.leaderEpoch(), timestamp, 1)));
     var request = new ListOffsets.Request(-1, (byte) 0, List.of(topic), 0);
     ListOffsets.Response response =
         call(client, LIST_OFFSETS_VERSION, KafkaCall.of(request, ListOffsets.Response.class));

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.lane.Clock;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -63,8 +63,7 @@ public final class TxnMarkerAppender {
    * @param whenDone receives {@code NONE} once the marker is replicated to the whole ISR, or the
    *     error
    */
-  public void append(
-      ThreadSafePartitionFacade partition, Marker marker, Consumer<ErrorCode> whenDone) {
+  public void append(PartitionHandle partition, Marker marker, Consumer<ErrorCode> whenDone) {
     append(
         partition,
         marker,
@@ -73,10 +72,7 @@ public final class TxnMarkerAppender {
   }
 
   void append(
-      ThreadSafePartitionFacade partition,
-      Marker marker,
-      AppendOrigin origin,
-      Consumer<ErrorCode> whenDone) {
+      PartitionHandle partition, Marker marker, AppendOrigin origin, Consumer<ErrorCode> whenDone) {
     ByteBuf batch = batchOf(marker);
     partition.append(
         new PartitionAppendRequest(

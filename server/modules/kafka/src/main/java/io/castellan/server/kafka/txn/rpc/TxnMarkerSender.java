@@ -6,7 +6,7 @@ import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.txn.core.TransactionStateTopic;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkerWriter;
@@ -67,7 +67,7 @@ public final class TxnMarkerSender implements TxnMarkerWriter {
     ClusterImage image = cluster.get();
     Map<Integer, List<TopicPartition>> remoteByLeader = new HashMap<>();
     for (TopicPartition partition : markers.partitions()) {
-      ThreadSafePartitionFacade led = partitions.find(partition.topic(), partition.partition());
+      PartitionHandle led = partitions.find(partition.topic(), partition.partition());
       PartitionImage partitionImage = image.partition(partition.topic(), partition.partition());
       if (led != null && led.role().isLeader()) {
         appender.append(led, marker, error -> collector.add(partition, outcomeOf(error)));

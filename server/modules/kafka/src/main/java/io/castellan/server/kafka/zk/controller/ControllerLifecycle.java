@@ -28,7 +28,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
   private final BrokerMembershipConfig membershipConfig;
   private final KafkaZnodeSchemaVersions format;
   private final RetryingZkClient znodes;
-  private final ControllerToLocalBrokerChannel localBroker;
+  private final LocalBrokerChannel localBroker;
   private final PartitionReplicationStats stats;
   private final InterBrokerClientFactory clientFactory;
   private final Lane lane;
@@ -46,7 +46,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
       BrokerMembershipConfig membershipConfig,
       KafkaZnodeSchemaVersions format,
       RetryingZkClient znodes,
-      ControllerToLocalBrokerChannel localBroker,
+      LocalBrokerChannel localBroker,
       PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
       Lane lane,

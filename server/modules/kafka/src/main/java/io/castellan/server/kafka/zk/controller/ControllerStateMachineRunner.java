@@ -52,7 +52,7 @@ public final class ControllerStateMachineRunner
   private final KafkaZnodeSchemaVersions format;
   private final KafkaClusterZnodeReader reader;
   private final ControllerZkWriter writer;
-  private final ControllerToLocalBrokerChannel localBroker;
+  private final LocalBrokerChannel localBroker;
   private final PartitionReplicationStats stats;
   private final ControllerChannelManager channelManager;
   private final Lane lane;
@@ -96,7 +96,7 @@ public final class ControllerStateMachineRunner
       FencedZkWriter fencedWriter,
       KafkaZnodeSchemaVersions format,
       BrokerMembershipConfig membershipConfig,
-      ControllerToLocalBrokerChannel localBroker,
+      LocalBrokerChannel localBroker,
       PartitionReplicationStats stats,
       InterBrokerClientFactory clientFactory,
       Lane lane) {

@@ -38,7 +38,7 @@ import io.castellan.server.kafka.zk.controller.BrokerMembershipConfig;
 import io.castellan.server.kafka.zk.controller.ControllerElector;
 import io.castellan.server.kafka.zk.controller.ControllerLifecycle;
 import io.castellan.server.kafka.zk.controller.ControllerStateMachineRunner;
-import io.castellan.server.kafka.zk.controller.ControllerToLocalBrokerChannel;
+import io.castellan.server.kafka.zk.controller.LocalBrokerChannel;
 import io.castellan.server.kafka.zk.data.KafkaZnodeSchemaVersions;
 import io.castellan.server.kafka.zk.store.BrokerZnodeAclPolicy;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
@@ -87,7 +87,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   private final BrokerMembershipConfig membershipConfig;
   private final InterBrokerClientFactory clientFactory;
   private final Lane lane;
-  private final BrokerZkSessionCredentialsFile sessionFile;
+  private final ZkSessionFile sessionFile;
   private final ZkClient zk;
   private final RetryingZkClient znodes;
   private final Scope state = StateBudget.PROCESS.scope();
@@ -118,7 +118,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
     this.membershipConfig = membershipConfig;
     this.clientFactory = clientFactory;
     this.lane = lane;
-    this.sessionFile = new BrokerZkSessionCredentialsFile(sessionFile);
+    this.sessionFile = new ZkSessionFile(sessionFile);
     this.metadataCache = new MetadataCache(lane, state, this::onImagePublished);
     ZooKeeperConnect connect = membershipConfig.config().zooKeeper();
     // With a KRaft-style config, the ZooKeeper client needs no SASL login, because the controller
@@ -426,7 +426,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
             membershipConfig,
             format,
             znodes,
-            new ControllerToLocalBrokerChannel(
+            new LocalBrokerChannel(
                 brokerId, replicas, metadataCache::currentImage, metadataCache::publish, lane),
             replicationStats,
             clientFactory,

@@ -5,8 +5,8 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.InMemoryReplicaLog;
 import io.castellan.server.kafka.replication.core.InitialLeaderPartitionState;
-import io.castellan.server.kafka.replication.core.IsrAndHighWatermarkTracker;
 import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
+import io.castellan.server.kafka.replication.core.IsrTracker;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 
@@ -22,7 +22,7 @@ final class SimulatedPartitionReplica {
 
   final Uuid topicId;
   final InMemoryReplicaLog log = new InMemoryReplicaLog();
-  final IsrAndHighWatermarkTracker isrTracker;
+  final IsrTracker isrTracker;
   int leader = PartitionImage.NO_LEADER;
   int leaderEpoch = -1;
 
@@ -44,8 +44,7 @@ final class SimulatedPartitionReplica {
 
   SimulatedPartitionReplica(int brokerId, Uuid topicId) {
     this.topicId = topicId;
-    this.isrTracker =
-        new IsrAndHighWatermarkTracker(brokerId, LAG_LIMIT_MS, IsrEligibilityChecker.ALLOW_ALL);
+    this.isrTracker = new IsrTracker(brokerId, LAG_LIMIT_MS, IsrEligibilityChecker.ALLOW_ALL);
   }
 
   void flush() {

@@ -288,7 +288,7 @@ class ClassicGroupTest {
     ClassicJoinGroupRequest request =
         new ClassicJoinGroupRequest("", null, "c", "/h", 100, 300, "consumer", range, false, true);
     sync(join(request).get(), Map.of());
-    assertEquals(Set.of("t"), ClassicGroupSubscriptionParser.topicsOf(group.describe()));
+    assertEquals(Set.of("t"), ClassicSubscriptionParser.topicsOf(group.describe()));
   }
 
   @Test

@@ -10,7 +10,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.group.CommitOffsetsRequest;
 import io.castellan.server.kafka.group.CommittedOffset;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
@@ -153,7 +153,7 @@ final class ConsumerGroupSimulator {
       fresh.replay(
           ByteBuffer.wrap(record.key()), value == null ? null : ByteBuffer.wrap(value), nowMs);
     }
-    fresh.onLoaded(0, KeysWrittenByOpenTransactions.NONE, nowMs, out);
+    fresh.onLoaded(0, OpenTxnKeys.NONE, nowMs, out);
     return fresh;
   }
 

@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroup;
 import io.castellan.server.kafka.group.common.Group;
@@ -87,7 +87,7 @@ class CorruptGroupCoordinatorLogTest {
   private void exercise(GroupCoordinatorShard shard, long startMs) {
     ArrayDeque<CoordinatorResult> pendingEffects = new ArrayDeque<>();
     CoordinatorResult first = new CoordinatorResult();
-    shard.onLoaded(0, KeysWrittenByOpenTransactions.NONE, startMs, first);
+    shard.onLoaded(0, OpenTxnKeys.NONE, startMs, first);
     pendingEffects.add(first);
     long nowMs = startMs;
     for (int round = 0; round < 30; round++) {

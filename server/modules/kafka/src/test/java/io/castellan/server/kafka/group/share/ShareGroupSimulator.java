@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.classic.ClassicGroupFactory;
 import io.castellan.server.kafka.group.common.GroupCoordinatorOptions;
@@ -19,7 +19,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.share.runtime.SharePartitionStateInitializer;
+import io.castellan.server.kafka.share.runtime.ShareStateInitializer;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -105,8 +105,8 @@ final class ShareGroupSimulator {
    * dropped once that group coordinator has failed over.
    */
   private final class RecordingStateClient implements ShareGroupStateClient {
-    private final SharePartitionStateInitializer delegate =
-        new SharePartitionStateInitializer(
+    private final ShareStateInitializer delegate =
+        new ShareStateInitializer(
             shareCoordinator,
             (groupId, epochCallback) ->
                 deliver((group, out) -> epochCallback.accept(group.epoch())),
@@ -160,7 +160,7 @@ final class ShareGroupSimulator {
         }
       }
     }
-    fresh.onLoaded(0, KeysWrittenByOpenTransactions.NONE, nowMs, out);
+    fresh.onLoaded(0, OpenTxnKeys.NONE, nowMs, out);
     return fresh;
   }
 

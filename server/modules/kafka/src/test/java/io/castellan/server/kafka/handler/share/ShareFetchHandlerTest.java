@@ -13,7 +13,7 @@ import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.network.KafkaConnectionIdentity;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
@@ -135,7 +135,7 @@ class ShareFetchHandlerTest {
   }
 
   /** Acquires records from one partition for a member and returns their count. */
-  private long fetch(String memberId, ThreadSafePartitionFacade partition) throws Exception {
+  private long fetch(String memberId, PartitionHandle partition) throws Exception {
     CompletableFuture<Long> count = new CompletableFuture<>();
     sharePartitionManager.fetch(
         key(partition.topicPartition().partition()),
@@ -155,9 +155,7 @@ class ShareFetchHandlerTest {
   }
 
   private void acknowledge(
-      String memberId,
-      ThreadSafePartitionFacade partition,
-      List<AcknowledgementBatch> acknowledgements)
+      String memberId, PartitionHandle partition, List<AcknowledgementBatch> acknowledgements)
       throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     sharePartitionManager.acknowledge(
@@ -247,7 +245,7 @@ class ShareFetchHandlerTest {
             sharePartitionManager,
             new ShareSessionCache(10),
             1_000_000);
-    ThreadSafePartitionFacade partition = broker.lead(0, 2);
+    PartitionHandle partition = broker.lead(0, 2);
     EventLoop loop = loops.next();
     CompletableFuture<Void> disk = new CompletableFuture<>();
     partition.diskReadExecutor().execute(disk::join);
@@ -291,7 +289,7 @@ class ShareFetchHandlerTest {
   })
   void acquiresSameRecordsAsApacheKafkaForExtremeMinAndMaxBytes(
       int records, int minBytes, int maxBytes, int acquired) throws Exception {
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < records; i++) {
       PartitionLeaderFixture.append(partition);
     }
@@ -301,7 +299,7 @@ class ShareFetchHandlerTest {
 
   @Test
   void waitsForMinBytesWithoutLockingRecords() throws Exception {
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     EventLoop loop = loops.next();
     request(loop, 100, 1000, 0);
@@ -314,8 +312,8 @@ class ShareFetchHandlerTest {
 
   @Test
   void recordReleasedWhileShareFetchIsPendingRemainsAvailable() throws Exception {
-    ThreadSafePartitionFacade first = broker.lead(0, 1);
-    ThreadSafePartitionFacade second = broker.lead(1, 1);
+    PartitionHandle first = broker.lead(0, 1);
+    PartitionHandle second = broker.lead(1, 1);
     PartitionLeaderFixture.append(first);
     PartitionLeaderFixture.append(second);
     assertEquals(1, fetch("quick", first));
@@ -347,7 +345,7 @@ class ShareFetchHandlerTest {
    * Waits until the partition's lane and the event loop have run all tasks that they have passed to
    * each other.
    */
-  private void drain(EventLoop loop, ThreadSafePartitionFacade partition) throws Exception {
+  private void drain(EventLoop loop, PartitionHandle partition) throws Exception {
     for (int i = 0; i < 4; i++) {
       acknowledge("quick", partition, List.of());
       loop.submit(() -> {}).get();

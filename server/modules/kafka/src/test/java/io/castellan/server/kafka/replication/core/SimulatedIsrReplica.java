@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 final class SimulatedIsrReplica {
   final int id;
   final InMemoryReplicaLog log = new InMemoryReplicaLog();
-  final IsrAndHighWatermarkTracker tracker;
+  final IsrTracker tracker;
   boolean alive = true;
   int leader = -1;
   int leaderEpoch = -1;
@@ -18,7 +18,7 @@ final class SimulatedIsrReplica {
 
   SimulatedIsrReplica(int id, long maxLagMs) {
     this.id = id;
-    this.tracker = new IsrAndHighWatermarkTracker(id, maxLagMs, IsrEligibilityChecker.ALLOW_ALL);
+    this.tracker = new IsrTracker(id, maxLagMs, IsrEligibilityChecker.ALLOW_ALL);
   }
 
   boolean isLeader() {

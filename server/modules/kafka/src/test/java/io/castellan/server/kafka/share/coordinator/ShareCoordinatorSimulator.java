@@ -3,7 +3,7 @@ package io.castellan.server.kafka.share.coordinator;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.share.partition.InjectedSharePartitionBug;
 import io.castellan.server.kafka.share.partition.PersistedSharePartitionState;
 import io.castellan.server.kafka.share.partition.SharePartitionKey;
@@ -193,7 +193,7 @@ public final class ShareCoordinatorSimulator {
     shard = replayed();
     logChanged = true;
     CoordinatorResult out = new CoordinatorResult();
-    shard.onLoaded(1, KeysWrittenByOpenTransactions.NONE, nowMs, out);
+    shard.onLoaded(1, OpenTxnKeys.NONE, nowMs, out);
     applyEffects(out);
   }
 

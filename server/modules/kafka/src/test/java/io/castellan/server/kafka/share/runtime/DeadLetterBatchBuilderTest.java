@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.LogView;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -26,7 +26,7 @@ class DeadLetterBatchBuilderTest {
   @Test
   void copiesHighlyCompressedLargeRecordsInChunks(@TempDir Path directory) throws Exception {
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
-      ThreadSafePartitionFacade partition = partitions.lead(0, 1);
+      PartitionHandle partition = partitions.lead(0, 1);
       ByteBuf compressed = Unpooled.directBuffer();
       RecordBatchBuilder builder = new RecordBatchBuilder(compressed).compression(Compression.ZSTD);
       for (int i = 0; i < RECORDS; i++) {
@@ -50,7 +50,7 @@ class DeadLetterBatchBuilderTest {
   @Test
   void skipsSourceRecordsThatWereDeletedFromLog(@TempDir Path directory) throws Exception {
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
-      ThreadSafePartitionFacade partition = partitions.lead(0, 1);
+      PartitionHandle partition = partitions.lead(0, 1);
       for (int i = 0; i < 3; i++) {
         PartitionLeaderFixture.append(partition);
       }
@@ -65,7 +65,7 @@ class DeadLetterBatchBuilderTest {
 
   @Test
   void readingRecordsFromClosedLogThrowsIoException(@TempDir Path directory) throws Exception {
-    ThreadSafePartitionFacade partition;
+    PartitionHandle partition;
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory)) {
       partition = partitions.lead(0, 1);
       PartitionLeaderFixture.append(partition);
@@ -75,8 +75,7 @@ class DeadLetterBatchBuilderTest {
     assertThrows(IOException.class, () -> batch.read(view, 0));
   }
 
-  private static DeadLetterBatchBuilder builderUpTo(
-      ThreadSafePartitionFacade partition, long lastOffset) {
+  private static DeadLetterBatchBuilder builderUpTo(PartitionHandle partition, long lastOffset) {
     DeadLetterOffsetRange records = new DeadLetterOffsetRange(0, lastOffset, (short) 1, true);
     return new DeadLetterBatchBuilder("g", partition.topicPartition(), records, 1 << 20);
   }

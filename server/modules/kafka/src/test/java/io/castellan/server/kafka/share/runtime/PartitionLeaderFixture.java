@@ -11,9 +11,9 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.TestReplicaManagerFactory;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.LaneGroup;
 import io.netty.buffer.ByteBuf;
@@ -77,7 +77,7 @@ public final class PartitionLeaderFixture implements AutoCloseable {
   }
 
   /** Makes this broker the leader and only replica of a partition. */
-  public ThreadSafePartitionFacade lead(int partition, int epoch) throws Exception {
+  public PartitionHandle lead(int partition, int epoch) throws Exception {
     List<Integer> replicas = List.of(BROKER);
     TopicPartition topicPartition = new TopicPartition(TOPIC, partition);
     LeaderAndIsrPartitionState state =
@@ -96,7 +96,7 @@ public final class PartitionLeaderFixture implements AutoCloseable {
   }
 
   /** Appends a record batch with a single record to the partition. */
-  public static void append(ThreadSafePartitionFacade partition) throws Exception {
+  public static void append(PartitionHandle partition) throws Exception {
     ByteBuf records = Unpooled.directBuffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(records);
     builder.append(1000, null, new byte[] {1});
@@ -108,7 +108,7 @@ public final class PartitionLeaderFixture implements AutoCloseable {
    * Appends a record batch to the partition, waits for the append to succeed and releases the
    * batch's buffer.
    */
-  static void append(ThreadSafePartitionFacade partition, ByteBuf records) throws Exception {
+  static void append(PartitionHandle partition, ByteBuf records) throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     partition.append(
         new PartitionAppendRequest(

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.share.runtime;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ class ShareGroupStateTopicPrunerTest {
   void logsWarningWhenDeletingOldShareStateRecordsFails(@TempDir Path directory) throws Exception {
     try (PartitionLeaderFixture partitions = new PartitionLeaderFixture(directory);
         BrokerLoggingCapture lines = new BrokerLoggingCapture()) {
-      ThreadSafePartitionFacade partition = partitions.lead(0, 1);
+      PartitionHandle partition = partitions.lead(0, 1);
       ShareGroupStateTopicPruner pruner =
           new ShareGroupStateTopicPruner(null, partitions.table(), partition.lane(), 1000);
 

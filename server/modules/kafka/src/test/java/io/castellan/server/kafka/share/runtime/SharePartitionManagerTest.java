@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.LogSegmentSlice;
-import io.castellan.server.kafka.partition.ThreadSafePartitionFacade;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.AcknowledgementBatch;
 import io.castellan.server.kafka.share.partition.ShareFetchAcquireParams;
 import io.castellan.server.kafka.share.partition.SharePartitionConfig;
@@ -64,15 +64,14 @@ class SharePartitionManagerTest {
   }
 
   private SharePartitionFetchResult fetch(
-      ThreadSafePartitionFacade partition, String memberId, ShareFetchWaiter waiter)
-      throws Exception {
+      PartitionHandle partition, String memberId, ShareFetchWaiter waiter) throws Exception {
     CompletableFuture<SharePartitionFetchResult> found = new CompletableFuture<>();
     fetch(partition, memberId, waiter, found::complete);
     return await(found);
   }
 
   private void fetch(
-      ThreadSafePartitionFacade partition,
+      PartitionHandle partition,
       String memberId,
       ShareFetchWaiter waiter,
       Consumer<SharePartitionFetchResult> found) {
@@ -93,12 +92,11 @@ class SharePartitionManagerTest {
   }
 
   /** Fetches for a member and returns the number of acquired records. */
-  private long fetch(ThreadSafePartitionFacade partition, String memberId) throws Exception {
+  private long fetch(PartitionHandle partition, String memberId) throws Exception {
     return fetch(partition, memberId, new ShareFetchWaiter(() -> {})).count();
   }
 
-  private ErrorCode acknowledge(
-      ThreadSafePartitionFacade partition, String memberId, long offset, byte type)
+  private ErrorCode acknowledge(PartitionHandle partition, String memberId, long offset, byte type)
       throws Exception {
     ErrorCode outcome =
         acknowledge(
@@ -110,8 +108,7 @@ class SharePartitionManagerTest {
   }
 
   private ErrorCode acknowledge(
-      ThreadSafePartitionFacade partition, String memberId, List<AcknowledgementBatch> all)
-      throws Exception {
+      PartitionHandle partition, String memberId, List<AcknowledgementBatch> all) throws Exception {
     CompletableFuture<ErrorCode> outcome = new CompletableFuture<>();
     manager.acknowledge(KEY, partition, memberId, all, outcome::complete);
     return await(outcome);
@@ -119,7 +116,7 @@ class SharePartitionManagerTest {
 
   @Test
   void sharePartitionIsReloadedWhenLeaderEpochSkipsAValue() throws Exception {
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
@@ -133,7 +130,7 @@ class SharePartitionManagerTest {
 
   @Test
   void membersKeepAcquiredRecordsWhenLeaderEpochIncreasesByOne() throws Exception {
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
 
@@ -148,7 +145,7 @@ class SharePartitionManagerTest {
   @Test
   void returnsStorageErrorWhenStartOffsetLookupHitsCorruptRecord() throws Exception {
     reset = new AutoOffsetReset.ByDuration(Duration.ofDays(100_000));
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     try (FileChannel file = FileChannel.open(broker.firstSegment(0), StandardOpenOption.WRITE)) {
       int headerBytes = 61;
@@ -168,7 +165,7 @@ class SharePartitionManagerTest {
    */
   @Test
   void wakesSecondShareFetchIfFirstDoesNotAcquireReleasedRecords() throws Exception {
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     PartitionLeaderFixture.append(partition);
     assertEquals(1, fetch(partition, "a"));
     CompletableFuture<String> first = new CompletableFuture<>();
@@ -184,7 +181,7 @@ class SharePartitionManagerTest {
 
   @Test
   void wakesWaitingFetchesOnlyWhenRecordsBecomeAvailable() throws Exception {
-    ThreadSafePartitionFacade partition = broker.lead(0, 1);
+    PartitionHandle partition = broker.lead(0, 1);
     for (int i = 0; i < MAX_LOCKS + 20; i++) {
       PartitionLeaderFixture.append(partition);
     }

@@ -7,7 +7,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorLogCorruptor;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -82,7 +82,7 @@ class CorruptTransactionStateTopicTest {
     ArrayDeque<CoordinatorResult> pendingEffects = new ArrayDeque<>();
     long nowMs = 1_000_000;
     CoordinatorResult first = new CoordinatorResult();
-    shard.onLoaded(1, KeysWrittenByOpenTransactions.NONE, nowMs, first);
+    shard.onLoaded(1, OpenTxnKeys.NONE, nowMs, first);
     pendingEffects.add(first);
     for (int round = 0; round < 20; round++) {
       for (TransactionMetadata transaction : shard.transactions()) {
@@ -115,8 +115,8 @@ class CorruptTransactionStateTopicTest {
   private static CoordinatorResult sendRequest(
       TransactionCoordinatorShard shard, TransactionMetadata transaction, long nowMs, int round) {
     CoordinatorResult out = new CoordinatorResult();
-    TransactionalProducerIdentity producer =
-        new TransactionalProducerIdentity(
+    TxnProducer producer =
+        new TxnProducer(
             transaction.id(), transaction.clientProducerId(), transaction.clientProducerEpoch());
     boolean bumpsEpoch = round % 2 == 0;
     switch (round % 4) {

@@ -41,7 +41,7 @@ final class SimulatedTxnProducer {
   private Phase phase = Phase.NEW;
   private boolean waiting;
   private int requestNumber;
-  private TransactionalProducerIdentity producer;
+  private TxnProducer producer;
   private int count;
   private boolean committing;
 
@@ -65,7 +65,7 @@ final class SimulatedTxnProducer {
     this.simulator = simulator;
     this.id = id;
     this.name = name;
-    this.producer = new TransactionalProducerIdentity(id, -1, (short) -1);
+    this.producer = new TxnProducer(id, -1, (short) -1);
   }
 
   boolean isFenced() {
@@ -129,7 +129,7 @@ final class SimulatedTxnProducer {
   }
 
   private void adoptEpoch(ProducerIdAndEpochResult result) {
-    producer = new TransactionalProducerIdentity(id, result.producerId(), result.epoch());
+    producer = new TxnProducer(id, result.producerId(), result.epoch());
     simulator.checkUniqueEpoch(name, producer);
   }
 
@@ -161,7 +161,7 @@ final class SimulatedTxnProducer {
     if (writtenPartitions.size() < chosen.size()) {
       TopicPartition next = chosen.get(writtenPartitions.size());
       if (usesV2 && added == writtenPartitions.size()) {
-        TransactionalProducerIdentity identity = producer;
+        TxnProducer identity = producer;
         sendUntilSuccessful(
             callback ->
                 send(

@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.logging.LoggerCapture;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -85,8 +85,7 @@ class TransactionCoordinatorShardTest {
   private ErrorCode addPartition(long producerId, int epoch, boolean bumpsEpoch) {
     AtomicReference<ErrorCode> response = new AtomicReference<>();
     CoordinatorResult out = new CoordinatorResult();
-    TransactionalProducerIdentity producer =
-        new TransactionalProducerIdentity("x", producerId, (short) epoch);
+    TxnProducer producer = new TxnProducer("x", producerId, (short) epoch);
     shard.addPartitions(producer, List.of(T0), bumpsEpoch, response::set, nowMs, out);
     applyEffects(out);
     return Objects.requireNonNull(response.get());
@@ -95,8 +94,7 @@ class TransactionCoordinatorShardTest {
   /** Sends a transaction V2 EndTxn request. */
   private String end(long producerId, int epoch, boolean committed) {
     EndTxnParams request =
-        new EndTxnParams(
-            new TransactionalProducerIdentity("x", producerId, (short) epoch), committed, true);
+        new EndTxnParams(new TxnProducer("x", producerId, (short) epoch), committed, true);
     ProducerIdAndEpochResult result = end(request);
     return text(
         result.needsProducerId() ? end(request.withSpareProducerId(nextProducerId++)) : result);
@@ -257,11 +255,7 @@ class TransactionCoordinatorShardTest {
     assertEquals("70 4", init(-1, NO_EPOCH), "a successor that uses transaction V1");
     assertEquals(ErrorCode.NONE, addPartition(70, 4));
     assertEquals(
-        "70 4",
-        text(
-            end(
-                new EndTxnParams(
-                    new TransactionalProducerIdentity("x", 70, (short) 4), true, false))));
+        "70 4", text(end(new EndTxnParams(new TxnProducer("x", 70, (short) 4), true, false))));
     assertEquals("PRODUCER_FENCED", end(70, 3, true));
     writeMarkers();
     assertEquals("PRODUCER_FENCED", end(70, 3, true));
@@ -334,7 +328,7 @@ class TransactionCoordinatorShardTest {
     }
     CoordinatorResult added = new CoordinatorResult();
     List<ErrorCode> response = new ArrayList<>();
-    TransactionalProducerIdentity producer = new TransactionalProducerIdentity("x", 70, (short) 0);
+    TxnProducer producer = new TxnProducer("x", 70, (short) 0);
     shard.addPartitions(producer, all, false, response::add, nowMs, added);
     applyEffects(added);
     assertEquals(List.of(ErrorCode.NONE), response);
@@ -376,7 +370,7 @@ class TransactionCoordinatorShardTest {
         ByteBuffer.wrap(Objects.requireNonNull(record.value())),
         nowMs);
     CoordinatorResult out = new CoordinatorResult();
-    shard.onLoaded(1, KeysWrittenByOpenTransactions.NONE, nowMs, out);
+    shard.onLoaded(1, OpenTxnKeys.NONE, nowMs, out);
     applyEffects(out);
   }
 }

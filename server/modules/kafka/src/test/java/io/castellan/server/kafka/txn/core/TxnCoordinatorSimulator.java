@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorRecord;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
-import io.castellan.server.kafka.coordinator.KeysWrittenByOpenTransactions;
+import io.castellan.server.kafka.coordinator.OpenTxnKeys;
 import io.castellan.server.kafka.group.SimulatedOffsetCoordinator;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -165,7 +165,7 @@ final class TxnCoordinatorSimulator {
    * Checks that no two producers get the same producer id and epoch, which would make them
    * indistinguishable.
    */
-  void checkUniqueEpoch(String producer, TransactionalProducerIdentity identity) {
+  void checkUniqueEpoch(String producer, TxnProducer identity) {
     String owner = owners.putIfAbsent(identity.producerId() + " " + identity.epoch(), producer);
     if (owner != null && !owner.equals(producer)) {
       throw new AssertionError(
@@ -279,7 +279,7 @@ final class TxnCoordinatorSimulator {
     divergentIds.clear();
     TransactionCoordinatorShard fresh = replayed();
     CoordinatorResult out = new CoordinatorResult();
-    fresh.onLoaded(++coordinatorEpoch, KeysWrittenByOpenTransactions.NONE, nowMs, out);
+    fresh.onLoaded(++coordinatorEpoch, OpenTxnKeys.NONE, nowMs, out);
     applyEffects(out);
     return fresh;
   }

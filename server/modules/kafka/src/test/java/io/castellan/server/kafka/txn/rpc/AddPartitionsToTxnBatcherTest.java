@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,8 +26,7 @@ class AddPartitionsToTxnBatcherTest {
 
   private void submit(String id, int partition) {
     batcher.submit(
-        new AddPartitionsToTxnBatcher.BatchKey(
-            new TransactionalProducerIdentity(id, 1, (short) 0), true),
+        new AddPartitionsToTxnBatcher.BatchKey(new TxnProducer(id, 1, (short) 0), true),
         new TopicPartition("t", partition),
         error -> results.add(partition + " " + error));
   }

@@ -11,9 +11,9 @@ import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnM
 import io.castellan.kafka.protocol.message.WriteTxnMarkers.Response.WritableTxnMarkerTopicResult;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.txn.core.TransactionalProducerIdentity;
 import io.castellan.server.kafka.txn.core.TxnMarkerOutcome;
 import io.castellan.server.kafka.txn.core.TxnMarkers;
+import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.net.NettyTransport;
@@ -132,8 +132,7 @@ class TxnInterBrokerChannelsTest {
   private static Future<ErrorCode> submit(AddPartitionsToTxnChannel channel, boolean adds) {
     CompletableFuture<ErrorCode> result = new CompletableFuture<>();
     channel.submit(
-        new AddPartitionsToTxnBatcher.BatchKey(
-            new TransactionalProducerIdentity("txn", 1, (short) 0), adds),
+        new AddPartitionsToTxnBatcher.BatchKey(new TxnProducer("txn", 1, (short) 0), adds),
         List.of(PARTITION),
         errors -> result.complete(errors.apply(PARTITION)));
     return result;

@@ -60,7 +60,7 @@ final class ControllerLifecycleTest extends BrokerMembershipTestBase {
         settings,
         settings.format(),
         znodes,
-        new ControllerToLocalBrokerChannel(
+        new LocalBrokerChannel(
             BROKER, stateChangeApplier, () -> ClusterImage.empty("c"), delta -> {}, lane),
         new PartitionReplicationStats(),
         new InterBrokerClientFactory(transport, Codecs.interpreted()),

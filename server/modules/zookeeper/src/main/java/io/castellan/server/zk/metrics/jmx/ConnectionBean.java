@@ -5,11 +5,11 @@ import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofLong;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofString;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanOperation.voidOperation;
 
+import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.admin.ZkDateFormat;
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
 import io.castellan.server.zk.pipeline.ZkWriteCallback;
 import io.castellan.server.zk.request.ZkConnectionStats;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.session.SessionTrackerEntry;
 import java.util.function.Function;
 
@@ -18,10 +18,10 @@ final class ConnectionBean {
   private ConnectionBean() {}
 
   static ZkDynamicMBean of(
-      ZkMonitoringDataSources context,
-      ZkServerConnectionState client,
+      AdminContext context,
+      ZkServerCnxn client,
       SessionTrackerEntry session,
-      BlockingJmxAttributeReader laneReader) {
+      LaneAttributeReader laneReader) {
     ZkConnectionStats stats = client.stats();
     ZkDynamicMBean bean = new ZkDynamicMBean("ZooKeeper client connection", laneReader);
     bean.with(
@@ -92,11 +92,11 @@ final class ConnectionBean {
     return "0x" + Long.toHexString(number);
   }
 
-  private static String[] ephemerals(ZkMonitoringDataSources context, SessionTrackerEntry session) {
+  private static String[] ephemerals(AdminContext context, SessionTrackerEntry session) {
     return context.ensemble().tree().ephemerals().of(session.id()).toArray(String[]::new);
   }
 
-  private static void terminate(ZkMonitoringDataSources context, SessionTrackerEntry session) {
+  private static void terminate(AdminContext context, SessionTrackerEntry session) {
     if (!session.isClosing()) {
       context.ensemble().closeSession(session, 0, ZkWriteCallback.NO_OP);
     }

@@ -3,13 +3,13 @@ package io.castellan.server.zk.metrics.jmx;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofInt;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofString;
 
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
+import io.castellan.server.zk.admin.AdminContext;
 
 /** Builds the MBean for the data tree and its watches. */
 final class DataTreeBean {
   private DataTreeBean() {}
 
-  static ZkDynamicMBean of(ZkMonitoringDataSources context, BlockingJmxAttributeReader laneReader) {
+  static ZkDynamicMBean of(AdminContext context, LaneAttributeReader laneReader) {
     return new ZkDynamicMBean("ZooKeeper data tree", laneReader)
         .with(ofInt("NodeCount", "Znodes", context::nodeCount))
         .with(ofInt("WatchCount", "Watches", () -> context.ensemble().watches().watchCount()))

@@ -9,10 +9,10 @@ import static io.castellan.server.zk.metrics.jmx.ZkMBeanOperation.voidOperation;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.metrics.jmx.MBeanRegistry;
+import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
 import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.admin.ZkDateFormat;
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.zab.ZabLeaderRole;
 import java.util.ArrayList;
@@ -28,11 +28,11 @@ import org.jspecify.annotations.Nullable;
  * connected to it. Owned by the admin lane.
  */
 final class QuorumBeans {
-  private final ZkMonitoringDataSources context;
+  private final AdminContext context;
   private final QuorumPeerJmxConfig peerConfig;
   private final QuorumPeerMonitoringView peers;
   private final EnsembleConfigSummary summary;
-  private final BlockingJmxAttributeReader laneReader;
+  private final LaneAttributeReader laneReader;
   private final MBeanRegistry registry = new MBeanRegistry();
   private @Nullable EnsembleState registeredState;
 
@@ -46,11 +46,11 @@ final class QuorumBeans {
   record EnsembleState(String mode, Membership membership, List<LearnerConnection> learners) {}
 
   QuorumBeans(
-      ZkMonitoringDataSources context,
+      AdminContext context,
       QuorumPeerJmxConfig peerConfig,
       QuorumPeerMonitoringView peers,
       EnsembleConfigSummary summary,
-      BlockingJmxAttributeReader laneReader) {
+      LaneAttributeReader laneReader) {
     this.context = context;
     this.peerConfig = peerConfig;
     this.peers = peers;

@@ -5,7 +5,7 @@ import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofLong;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanAttribute.ofString;
 import static io.castellan.server.zk.metrics.jmx.ZkMBeanOperation.voidOperation;
 
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
+import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.metrics.ProposalSizeStats;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
 import io.castellan.server.zk.zab.ZabLeaderRole;
@@ -23,7 +23,7 @@ final class QuorumRoleMBeanAttributes {
   static void add(
       ZkDynamicMBean bean,
       String role,
-      ZkMonitoringDataSources context,
+      AdminContext context,
       QuorumPeerJmxConfig peerConfig,
       QuorumPeerMonitoringView peers) {
     switch (role) {
@@ -42,7 +42,7 @@ final class QuorumRoleMBeanAttributes {
 
   private static void addLeader(
       ZkDynamicMBean bean,
-      ZkMonitoringDataSources context,
+      AdminContext context,
       QuorumPeerJmxConfig peerConfig,
       QuorumPeerMonitoringView peers) {
     ProposalSizeStats sizes = peers.metrics().proposalSizes();
@@ -73,7 +73,7 @@ final class QuorumRoleMBeanAttributes {
   private static ZkMBeanOperation learners(
       String name,
       String description,
-      ZkMonitoringDataSources context,
+      AdminContext context,
       QuorumPeerMonitoringView peers,
       boolean nonVotingOnly) {
     return new ZkMBeanOperation(
@@ -101,7 +101,7 @@ final class QuorumRoleMBeanAttributes {
   }
 
   private static void addFollower(
-      ZkDynamicMBean bean, ZkMonitoringDataSources context, QuorumPeerMonitoringView peers) {
+      ZkDynamicMBean bean, AdminContext context, QuorumPeerMonitoringView peers) {
     addLearner(bean, context, peers)
         .with(ofString("LastQueuedZxid", "Last applied zxid", () -> zxid(context)))
         .with(
@@ -117,7 +117,7 @@ final class QuorumRoleMBeanAttributes {
   }
 
   private static ZkDynamicMBean addLearner(
-      ZkDynamicMBean bean, ZkMonitoringDataSources context, QuorumPeerMonitoringView peers) {
+      ZkDynamicMBean bean, AdminContext context, QuorumPeerMonitoringView peers) {
     return bean.with(
             ofString("QuorumAddress", "Quorum address of the leader", peers::leaderAddress))
         .with(
@@ -131,7 +131,7 @@ final class QuorumRoleMBeanAttributes {
     return ofLong("ElectionTimeTaken", "Milliseconds", () -> peers.metrics().lastElectionMs());
   }
 
-  private static String zxid(ZkMonitoringDataSources context) {
+  private static String zxid(AdminContext context) {
     return "0x" + Long.toHexString(context.ensemble().tree().lastZxid());
   }
 }

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ZkDynamicMBean implements DynamicMBean {
   private final String description;
-  private final BlockingJmxAttributeReader laneReader;
+  private final LaneAttributeReader laneReader;
   private final Map<String, ZkMBeanAttribute> attributes = new LinkedHashMap<>();
   private final Map<String, ZkMBeanOperation> operations = new LinkedHashMap<>();
 
@@ -27,7 +27,7 @@ final class ZkDynamicMBean implements DynamicMBean {
    *
    * @param laneReader reads attributes and runs operations on the ensemble lane
    */
-  ZkDynamicMBean(String description, BlockingJmxAttributeReader laneReader) {
+  ZkDynamicMBean(String description, LaneAttributeReader laneReader) {
     this.description = description;
     this.laneReader = laneReader;
   }

@@ -3,10 +3,10 @@ package io.castellan.server.zk.metrics.jmx;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.jmx.MBeanRegistry;
+import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.admin.EnsembleConfigSummary;
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
 import io.castellan.server.zk.pipeline.QuorumPeerMonitoringView;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.request.ZkSessionConnectionListener;
 import io.castellan.server.zk.session.SessionTrackerEntry;
 import org.jspecify.annotations.Nullable;
@@ -30,9 +30,9 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ZkMBeanRegistrar.class);
 
   private final Lane lane;
-  private final ZkMonitoringDataSources context;
+  private final AdminContext context;
   private final ZooCfg config;
-  private final BlockingJmxAttributeReader laneReader;
+  private final LaneAttributeReader laneReader;
   private final @Nullable QuorumPeerJmxConfig peerConfig;
   private final @Nullable QuorumBeans quorumBeans;
   private final MBeanRegistry registry = new MBeanRegistry();
@@ -47,14 +47,11 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
    * @param peerConfig the quorum peer's configuration, or null for a standalone server
    */
   public ZkMBeanRegistrar(
-      Lane lane,
-      ZkMonitoringDataSources context,
-      ZooCfg config,
-      @Nullable QuorumPeerJmxConfig peerConfig) {
+      Lane lane, AdminContext context, ZooCfg config, @Nullable QuorumPeerJmxConfig peerConfig) {
     this.lane = lane;
     this.context = context;
     this.config = config;
-    this.laneReader = new BlockingJmxAttributeReader(context.lane());
+    this.laneReader = new LaneAttributeReader(context.lane());
     this.peerConfig = peerConfig;
     QuorumPeerMonitoringView peers = context.ensemble().peerView();
     EnsembleConfigSummary summary = context.config().ensemble();
@@ -140,18 +137,18 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
         .setAttachListener(
             new ZkSessionConnectionListener() {
               @Override
-              public void onAttached(ZkServerConnectionState client, SessionTrackerEntry session) {
+              public void onAttached(ZkServerCnxn client, SessionTrackerEntry session) {
                 lane.execute(() -> registerConnection(client, session));
               }
 
               @Override
-              public void onDetached(ZkServerConnectionState client, SessionTrackerEntry session) {
+              public void onDetached(ZkServerCnxn client, SessionTrackerEntry session) {
                 lane.execute(() -> unregisterConnection(client, session));
               }
             });
   }
 
-  private void registerConnection(ZkServerConnectionState client, SessionTrackerEntry session) {
+  private void registerConnection(ZkServerCnxn client, SessionTrackerEntry session) {
     if (names != null && !closed) {
       registry.register(
           names.connection(client.remoteAddress(), session.id()),
@@ -159,7 +156,7 @@ public final class ZkMBeanRegistrar implements AutoCloseable {
     }
   }
 
-  private void unregisterConnection(ZkServerConnectionState client, SessionTrackerEntry session) {
+  private void unregisterConnection(ZkServerCnxn client, SessionTrackerEntry session) {
     if (names != null) {
       registry.unregister(names.connection(client.remoteAddress(), session.id()));
     }

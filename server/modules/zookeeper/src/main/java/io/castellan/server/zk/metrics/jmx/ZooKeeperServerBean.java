@@ -12,9 +12,9 @@ import io.castellan.server.config.ZooFlush;
 import io.castellan.server.config.ZooLimits;
 import io.castellan.server.config.ZooThrottle;
 import io.castellan.server.config.ZooTls;
+import io.castellan.server.zk.admin.AdminContext;
 import io.castellan.server.zk.admin.ZkConfigSummary;
 import io.castellan.server.zk.admin.ZkDateFormat;
-import io.castellan.server.zk.admin.ZkMonitoringDataSources;
 import io.castellan.server.zk.admin.ZkServerVersion;
 import io.castellan.server.zk.metrics.ZkResponseSizeStats;
 import io.castellan.server.zk.request.ServerStats;
@@ -26,8 +26,7 @@ import java.util.function.Supplier;
 final class ZooKeeperServerBean {
   private ZooKeeperServerBean() {}
 
-  static ZkDynamicMBean of(
-      ZkMonitoringDataSources context, ZooCfg config, BlockingJmxAttributeReader laneReader) {
+  static ZkDynamicMBean of(AdminContext context, ZooCfg config, LaneAttributeReader laneReader) {
     ZooLimits limits = config.limits();
     ZkDynamicMBean bean = new ZkDynamicMBean("ZooKeeper server", laneReader);
     addIdentity(bean, context, config.tls());
@@ -40,8 +39,7 @@ final class ZooKeeperServerBean {
     return bean;
   }
 
-  private static void addIdentity(
-      ZkDynamicMBean bean, ZkMonitoringDataSources context, ZooTls tls) {
+  private static void addIdentity(ZkDynamicMBean bean, AdminContext context, ZooTls tls) {
     String port = tls.port() < 0 ? "" : Integer.toString(tls.port());
     String host = tls.host().isEmpty() ? "0.0.0.0" : tls.host();
     long started = context.wallClockMs(context.startedMs());
@@ -86,7 +84,7 @@ final class ZooKeeperServerBean {
         .with(ofBoolean("ResponseCachingEnabled", "Whether responses are cached", false));
   }
 
-  private static void addTraffic(ZkDynamicMBean bean, ZkMonitoringDataSources context) {
+  private static void addTraffic(ZkDynamicMBean bean, AdminContext context) {
     ServerStats stats = context.clients().stats();
     ZkResponseSizeStats sizes = context.metrics().connections().responseSizes();
     bean.with(ofLong("PacketsReceived", "Requests", stats::received))
@@ -124,7 +122,7 @@ final class ZooKeeperServerBean {
         .with(ofInt("MaxClientResponseSize", "Bytes", sizes::max));
   }
 
-  private static void addDisk(ZkDynamicMBean bean, ZkMonitoringDataSources context) {
+  private static void addDisk(ZkDynamicMBean bean, AdminContext context) {
     Supplier<Object> snapshotBytes = context.config()::snapshotBytes;
     Supplier<Object> logBytes = context.config()::logBytes;
     bean.with(
@@ -220,7 +218,7 @@ final class ZooKeeperServerBean {
     return ofDouble(name, "Connection throttle ratio, from 0 to 1", () -> value).offLane();
   }
 
-  private static void addOperations(ZkDynamicMBean bean, ZkMonitoringDataSources context) {
+  private static void addOperations(ZkDynamicMBean bean, AdminContext context) {
     ServerStats stats = context.clients().stats();
     bean.with(
             voidOperation(

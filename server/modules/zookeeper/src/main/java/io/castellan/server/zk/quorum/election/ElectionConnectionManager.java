@@ -6,7 +6,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.OffloadingDnsResolver;
-import io.castellan.server.net.QuorumOrElectionPortListener;
+import io.castellan.server.net.PeerPortListener;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
 import io.netty.bootstrap.Bootstrap;
@@ -63,8 +63,8 @@ public final class ElectionConnectionManager implements AutoCloseable {
   private final Map<Long, Long> unansweredSinceMs = new HashMap<>();
 
   private final DuplicateServerIdDetector duplicateIdDetector = new DuplicateServerIdDetector();
-  private final OneWayElectionConnectionDetector connectBackDetector;
-  private final QuorumOrElectionPortListener port;
+  private final OneWayPeerDetector connectBackDetector;
+  private final PeerPortListener port;
   private boolean stopped;
 
   /**
@@ -88,9 +88,9 @@ public final class ElectionConnectionManager implements AutoCloseable {
     this.transport = transport;
     this.addresses = addresses;
     this.listener = listener;
-    this.connectBackDetector = new OneWayElectionConnectionDetector(addresses.serverId());
+    this.connectBackDetector = new OneWayPeerDetector(addresses.serverId());
     this.port =
-        new QuorumOrElectionPortListener(
+        new PeerPortListener(
             transport,
             new ChannelInitializer<Channel>() {
               @Override

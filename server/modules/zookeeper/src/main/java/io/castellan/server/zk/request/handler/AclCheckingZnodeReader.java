@@ -1,7 +1,7 @@
 package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteNullStringMarker;
@@ -19,7 +19,7 @@ final class AclCheckingZnodeReader {
    * instead if the path is null, the znode does not exist or the client may not read it.
    */
   static ZkResponseBody readZnode(
-      ZkServerConnectionState client, String path, Function<Znode, ZkResponseBody> onFound) {
+      ZkServerCnxn client, String path, Function<Znode, ZkResponseBody> onFound) {
     if (JuteNullStringMarker.is(path)) {
       return ZkResponseBody.error(KeeperError.MARSHALLING_ERROR);
     }
@@ -34,7 +34,7 @@ final class AclCheckingZnodeReader {
   }
 
   /** Sets a data watch if the client requested one. Returns false if the heap has no room. */
-  static boolean watchData(ZkServerConnectionState client, String path, boolean watch) {
+  static boolean watchData(ZkServerCnxn client, String path, boolean watch) {
     if (watch && client.admitsWatch(false, path, false)) {
       client.watches().addData(path, client);
       return true;
@@ -43,7 +43,7 @@ final class AclCheckingZnodeReader {
   }
 
   /** Sets a child watch if the client requested one. Returns false if the heap has no room. */
-  static boolean watchChildren(ZkServerConnectionState client, String path, boolean watch) {
+  static boolean watchChildren(ZkServerCnxn client, String path, boolean watch) {
     if (watch && client.admitsWatch(true, path, false)) {
       client.watches().addChild(path, client);
       return true;

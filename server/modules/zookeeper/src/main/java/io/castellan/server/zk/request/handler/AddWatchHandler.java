@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.AddWatch;
@@ -23,7 +23,7 @@ final class AddWatchHandler implements ZkReadRequestHandler<AddWatch.Request> {
   }
 
   @Override
-  public ZkResponseBody handle(AddWatch.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(AddWatch.Request request, ZkServerCnxn client) {
     if (!client.admitsWatch(false, request.path(), false)) {
       return ZkResponseBody.error(KeeperError.SYSTEM_ERROR);
     }

@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.CheckWatches;
@@ -24,7 +24,7 @@ final class CheckWatchesHandler implements ZkReadRequestHandler<CheckWatches.Req
   }
 
   @Override
-  public ZkResponseBody handle(CheckWatches.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(CheckWatches.Request request, ZkServerCnxn client) {
     return ZkWatcherType.fromCode(request.type()).isHeld(request.path(), client)
         ? ZkResponseBody.EMPTY
         : ZkResponseBody.error(KeeperError.NO_WATCHER);

@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -25,7 +25,7 @@ final class ExistsHandler implements ZkReadRequestHandler<Exists.Request> {
   }
 
   @Override
-  public ZkResponseBody handle(Exists.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(Exists.Request request, ZkServerCnxn client) {
     String path = request.path();
     if (path.indexOf('\0') >= 0) {
       return ZkResponseBody.error(KeeperError.BAD_ARGUMENTS);

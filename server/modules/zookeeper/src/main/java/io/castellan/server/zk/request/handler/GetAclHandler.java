@@ -3,7 +3,7 @@ package io.castellan.server.zk.request.handler;
 import io.castellan.server.zk.auth.DigestAuthScheme;
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.Permission;
@@ -28,7 +28,7 @@ final class GetAclHandler implements ZkReadRequestHandler<GetAcl.Request> {
   }
 
   @Override
-  public ZkResponseBody handle(GetAcl.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(GetAcl.Request request, ZkServerCnxn client) {
     Znode node = client.image().find(request.path());
     if (node == null) {
       return ZkResponseBody.error(KeeperError.NO_NODE);

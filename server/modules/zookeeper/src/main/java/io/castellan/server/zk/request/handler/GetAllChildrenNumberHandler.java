@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetAllChildrenNumber;
@@ -24,8 +24,7 @@ final class GetAllChildrenNumberHandler
   }
 
   @Override
-  public ZkResponseBody handle(
-      GetAllChildrenNumber.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(GetAllChildrenNumber.Request request, ZkServerCnxn client) {
     // Match a quirk of Apache ZooKeeper: for the empty path, it also counts the root znode "/" as a
     // descendant.
     int rootAdjustment = request.path().isEmpty() ? 1 : 0;

@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetChildren2;
@@ -23,7 +23,7 @@ final class GetChildren2Handler implements ZkReadRequestHandler<GetChildren2.Req
   }
 
   @Override
-  public ZkResponseBody handle(GetChildren2.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(GetChildren2.Request request, ZkServerCnxn client) {
     return AclCheckingZnodeReader.readZnode(
         client,
         request.path(),

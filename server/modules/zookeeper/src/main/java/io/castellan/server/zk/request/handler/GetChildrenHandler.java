@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetChildren;
@@ -20,7 +20,7 @@ final class GetChildrenHandler implements ZkReadRequestHandler<GetChildren.Reque
   }
 
   @Override
-  public ZkResponseBody handle(GetChildren.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(GetChildren.Request request, ZkServerCnxn client) {
     return AclCheckingZnodeReader.readZnode(
         client,
         request.path(),

@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.GetEphemerals;
 import java.util.List;
@@ -23,7 +23,7 @@ final class GetEphemeralsHandler implements ZkReadRequestHandler<GetEphemerals.R
   }
 
   @Override
-  public ZkResponseBody handle(GetEphemerals.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(GetEphemerals.Request request, ZkServerCnxn client) {
     String prefix = request.prefixPath();
     boolean all = prefix == null || prefix.isBlank() || prefix.equals("/");
     List<String> paths =

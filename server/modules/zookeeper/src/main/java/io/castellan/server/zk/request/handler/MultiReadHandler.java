@@ -3,7 +3,7 @@ package io.castellan.server.zk.request.handler;
 import io.castellan.server.config.ZkRequestLimits;
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.tree.Znode;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Stat;
@@ -45,7 +45,7 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
   }
 
   @Override
-  public ZkResponseBody handle(MultiRead.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(MultiRead.Request request, ZkServerCnxn client) {
     List<MultiReadOp> ops = request.ops();
     if (ops.size() > client.limits().maxMultiOps()) {
       return reject(client, ZkRequestLimits.MULTI_OPS, client.limits().maxMultiOps(), ops);
@@ -70,7 +70,7 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
   }
 
   private static ZkResponseBody reject(
-      ZkServerConnectionState client, String property, int limit, List<MultiReadOp> ops) {
+      ZkServerCnxn client, String property, int limit, List<MultiReadOp> ops) {
     log.warn(
         "Rejected a multiRead that exceeds a limit; split it or raise -D{} limit={} operations={}"
             + " session=0x{} client={}",
@@ -86,7 +86,7 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
     return op instanceof GetData.Request get ? get.path() : ((GetChildren.Request) op).path();
   }
 
-  private static Lookup lookUp(MultiReadOp op, ZkServerConnectionState client) {
+  private static Lookup lookUp(MultiReadOp op, ZkServerCnxn client) {
     Znode node = client.image().find(pathOf(op));
     if (node == null) {
       return new Lookup(op, null, KeeperError.NO_NODE);
@@ -108,7 +108,7 @@ final class MultiReadHandler implements ZkReadRequestHandler<MultiRead.Request> 
               : childListBytes.computeIfAbsent(node, parent -> parent.children().nameListBytes()));
     }
 
-    void count(ZkServerConnectionState client) {
+    void count(ZkServerCnxn client) {
       if (node != null) {
         client.countRead(pathOf(op), op instanceof GetData.Request ? node.dataBytes() : 0);
       }

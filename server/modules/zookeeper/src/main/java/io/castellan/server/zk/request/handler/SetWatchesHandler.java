@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteNullStringMarker;
 import io.castellan.zk.protocol.jute.JuteReader;
@@ -72,9 +72,8 @@ final class SetWatchesHandler implements ZkReadRequestHandler<SetWatchesHandler.
   }
 
   @Override
-  public ZkResponseBody handle(Request request, ZkServerConnectionState client) {
-    ReconnectedClientWatchRestorer restorer =
-        new ReconnectedClientWatchRestorer(client, request.relativeZxid());
+  public ZkResponseBody handle(Request request, ZkServerCnxn client) {
+    WatchRestorer restorer = new WatchRestorer(client, request.relativeZxid());
     for (Watches watches : request.watches()) {
       List<String> paths = watches.paths();
       if (paths == null) {

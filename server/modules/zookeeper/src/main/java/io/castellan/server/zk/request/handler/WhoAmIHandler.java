@@ -3,7 +3,7 @@ package io.castellan.server.zk.request.handler;
 import io.castellan.server.zk.auth.DigestAuthScheme;
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.txn.ZkWriteRequest.NoBody;
 import io.castellan.zk.protocol.data.ClientIdentity;
 import io.castellan.zk.protocol.data.Id;
@@ -24,7 +24,7 @@ final class WhoAmIHandler implements ZkReadRequestHandler<NoBody> {
   }
 
   @Override
-  public ZkResponseBody handle(NoBody request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(NoBody request, ZkServerCnxn client) {
     List<ClientIdentity> identities =
         client.identities().stream().map(id -> new ClientIdentity(id.scheme(), user(id))).toList();
     return new WhoAmI.Response(identities)::write;

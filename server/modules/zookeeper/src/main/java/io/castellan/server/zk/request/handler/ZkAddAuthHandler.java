@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Auth;
@@ -23,7 +23,7 @@ final class ZkAddAuthHandler implements ZkReadRequestHandler<Auth.Request> {
   }
 
   @Override
-  public ZkResponseBody handle(Auth.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(Auth.Request request, ZkServerCnxn client) {
     return client.authenticate(request.scheme(), request.auth())
         ? ZkResponseBody.EMPTY
         : ZkResponseBody.error(KeeperError.AUTH_FAILED);

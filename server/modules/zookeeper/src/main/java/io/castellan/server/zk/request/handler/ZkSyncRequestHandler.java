@@ -2,7 +2,7 @@ package io.castellan.server.zk.request.handler;
 
 import io.castellan.server.zk.request.ZkReadRequestHandler;
 import io.castellan.server.zk.request.ZkResponseBody;
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.zk.protocol.jute.JuteReader;
 import io.castellan.zk.protocol.message.Sync;
 
@@ -22,7 +22,7 @@ final class ZkSyncRequestHandler implements ZkReadRequestHandler<Sync.Request> {
   }
 
   @Override
-  public ZkResponseBody handle(Sync.Request request, ZkServerConnectionState client) {
+  public ZkResponseBody handle(Sync.Request request, ZkServerCnxn client) {
     return writer -> writer.writeString(request.path());
   }
 }

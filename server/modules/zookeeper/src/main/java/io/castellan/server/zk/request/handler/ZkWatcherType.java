@@ -1,6 +1,6 @@
 package io.castellan.server.zk.request.handler;
 
-import io.castellan.server.zk.request.ZkServerConnectionState;
+import io.castellan.server.zk.request.ZkServerCnxn;
 import io.castellan.server.zk.tree.WatchManager;
 import io.castellan.server.zk.tree.WatchMode;
 import io.castellan.zk.protocol.jute.JuteException;
@@ -33,7 +33,7 @@ enum ZkWatcherType {
     throw JuteException.of("watcher type", code, "1..5");
   }
 
-  boolean isHeld(String path, ZkServerConnectionState client) {
+  boolean isHeld(String path, ZkServerCnxn client) {
     WatchManager watches = client.watches();
     return switch (this) {
       case CHILDREN -> watches.hasWatch(path, client, true, WatchMode.STANDARD);
@@ -52,7 +52,7 @@ enum ZkWatcherType {
    * Removes all of the client's watches of this type on the path, and returns whether there were
    * any.
    */
-  boolean remove(String path, ZkServerConnectionState client) {
+  boolean remove(String path, ZkServerCnxn client) {
     WatchManager watches = client.watches();
     boolean removed = false;
     if (this == CHILDREN || this == ANY) {

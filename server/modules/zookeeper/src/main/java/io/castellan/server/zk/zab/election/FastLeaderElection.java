@@ -32,8 +32,7 @@ public final class FastLeaderElection {
   /** Votes of servers that are FOLLOWING or LEADING, from any round. */
   private final ReceivedVotes outOfElectionVotes = new ReceivedVotes();
 
-  private final NonVoterElectionReplyThrottle nonVoterThrottle =
-      new NonVoterElectionReplyThrottle();
+  private final NonVoterThrottle nonVoterThrottle = new NonVoterThrottle();
 
   /** Voters that could not be reached in this election. */
   private final Set<Long> unreachable = new HashSet<>();
@@ -105,8 +104,7 @@ public final class FastLeaderElection {
   }
 
   /** Starts an election. */
-  public FastLeaderElectionStepResult lookForLeader(
-      FastLeaderElectionCandidate newState, long nowMs) {
+  public ElectionStep lookForLeader(FastLeaderElectionCandidate newState, long nowMs) {
     candidateState = newState;
     boolean mayLead = !newState.observer() && newState.quorumVerifier().mayLead(serverId);
     ownVote =
@@ -119,7 +117,7 @@ public final class FastLeaderElection {
     nonVoting.clear();
     resendMs = timeouts.minResendMs();
     resendAtMs = nowMs + resendMs;
-    List<OutboundElectionNotification> notifications = propose(ownVote);
+    List<OutboundNotification> notifications = propose(ownVote);
     updateFinalizeDeadline(nowMs);
     return output(notifications, null);
   }
@@ -161,8 +159,7 @@ public final class FastLeaderElection {
    *
    * @param newState this server's current state
    */
-  public FastLeaderElectionStepResult designateLeader(
-      FastLeaderElectionCandidate newState, long leader) {
+  public ElectionStep designateLeader(FastLeaderElectionCandidate newState, long leader) {
     candidateState = newState;
     ownVote = Vote.NONE;
     return output(
@@ -174,15 +171,15 @@ public final class FastLeaderElection {
    *
    * @param from the sender's server ID, as identified by the connection
    */
-  public FastLeaderElectionStepResult onMessage(long from, ElectionMessage message, long nowMs) {
+  public ElectionStep onMessage(long from, ElectionMessage message, long nowMs) {
     unreachable.remove(from);
     if (!candidateState.quorumVerifier().isVoter(from)) {
       // The sender is not a voter: it is an observer or a server that is still joining. Respond to
       // it, but do not count its vote.
-      OutboundElectionNotification response = notificationTo(from);
+      OutboundNotification response = notificationTo(from);
       return nonVoterThrottle.tryAcquire(response, nowMs)
           ? output(List.of(response), null)
-          : FastLeaderElectionStepResult.NONE;
+          : ElectionStep.NONE;
     }
     if (message.state() == PeerState.LOOKING) {
       lastLookingMs.put(from, nowMs);
@@ -193,12 +190,10 @@ public final class FastLeaderElection {
     if (state != PeerState.LOOKING) {
       return message.state() == PeerState.LOOKING
           ? respondToLookingServer(from, message)
-          : FastLeaderElectionStepResult.NONE;
+          : ElectionStep.NONE;
     }
     if (!candidateState.quorumVerifier().isVoter(message.leader())) {
-      return message.state() == PeerState.LOOKING
-          ? onNonVoting(from, nowMs)
-          : FastLeaderElectionStepResult.NONE;
+      return message.state() == PeerState.LOOKING ? onNonVoting(from, nowMs) : ElectionStep.NONE;
     }
     if (!isBehind(message)) {
       resendAtMs = nowMs + resendMs;
@@ -206,7 +201,7 @@ public final class FastLeaderElection {
     return switch (message.state()) {
       case LOOKING -> onLooking(from, message, nowMs);
       case FOLLOWING, LEADING -> output(List.of(), onDecidedVote(from, message));
-      case OBSERVING -> FastLeaderElectionStepResult.NONE;
+      case OBSERVING -> ElectionStep.NONE;
     };
   }
 
@@ -225,28 +220,28 @@ public final class FastLeaderElection {
    * Records that a voter is unreachable and so will not send a better vote. The final wait for
    * better votes is skipped if every voter either agrees with this server or is unreachable.
    */
-  public FastLeaderElectionStepResult onUnreachable(long serverId, long nowMs) {
+  public ElectionStep onUnreachable(long serverId, long nowMs) {
     if (!candidateState.quorumVerifier().isVoter(serverId)) {
       // an unreachable non-voter does not affect the election
-      return FastLeaderElectionStepResult.NONE;
+      return ElectionStep.NONE;
     }
     unreachable.add(serverId);
     if (state != PeerState.LOOKING || finalizeAtMs == NO_DEADLINE) {
-      return FastLeaderElectionStepResult.NONE;
+      return ElectionStep.NONE;
     }
     finalizeAtMs = Math.min(finalizeAtMs, finalizeDeadlineMs(nowMs));
     return output(List.of(), null);
   }
 
   /** Finalizes the election or resends the vote, whichever is due. */
-  public FastLeaderElectionStepResult onTimer(long nowMs) {
+  public ElectionStep onTimer(long nowMs) {
     if (nowMs >= finalizeAtMs) {
       ZabElectionResult result = finish(vote);
       awaitingEstablishment = true;
       return output(List.of(), result);
     }
     if (nowMs < resendAtMs) {
-      return FastLeaderElectionStepResult.NONE;
+      return ElectionStep.NONE;
     }
     resendMs = Math.min(2 * resendMs, timeouts.maxResendMs());
     resendAtMs = nowMs + resendMs;
@@ -271,23 +266,23 @@ public final class FastLeaderElection {
   }
 
   /** Sends the election result to a server that is still LOOKING or has started a new election. */
-  private FastLeaderElectionStepResult respondToLookingServer(long from, ElectionMessage message) {
+  private ElectionStep respondToLookingServer(long from, ElectionMessage message) {
     if (message.round() == round) {
       roundVotes.put(from, message);
     }
     return output(List.of(notificationTo(from)), null);
   }
 
-  private FastLeaderElectionStepResult onLooking(long from, ElectionMessage message, long nowMs) {
+  private ElectionStep onLooking(long from, ElectionMessage message, long nowMs) {
     if (message.round() < round) {
       // The sender is in an earlier round, so its vote does not count until it catches up.
       return output(List.of(notificationTo(from)), null);
     }
     if (ownVote.zxid() == -1 || message.zxid() == -1) {
-      return FastLeaderElectionStepResult.NONE;
+      return ElectionStep.NONE;
     }
     Vote received = voteOf(message);
-    List<OutboundElectionNotification> notifications = List.of();
+    List<OutboundNotification> notifications = List.of();
     if (message.round() > round) {
       round = message.round();
       roundVotes.clear();
@@ -300,9 +295,9 @@ public final class FastLeaderElection {
     return output(notifications, null);
   }
 
-  private FastLeaderElectionStepResult onNonVoting(long from, long nowMs) {
+  private ElectionStep onNonVoting(long from, long nowMs) {
     if (candidateState.quorumVerifier().mayLead(from) || !nonVoting.add(from)) {
-      return FastLeaderElectionStepResult.NONE;
+      return ElectionStep.NONE;
     }
     updateFinalizeDeadline(nowMs);
     return output(List.of(), null);
@@ -340,7 +335,7 @@ public final class FastLeaderElection {
    * Changes this server's vote to the given one, and returns the notifications that announce the
    * vote to all voters.
    */
-  private List<OutboundElectionNotification> propose(Vote proposed) {
+  private List<OutboundNotification> propose(Vote proposed) {
     vote = proposed;
     finalizeAtMs = NO_DEADLINE;
     if (candidateState.quorumVerifier().isVoter(serverId)
@@ -403,8 +398,8 @@ public final class FastLeaderElection {
         && challenger.beats(current);
   }
 
-  private List<OutboundElectionNotification> notifyAllVoters() {
-    List<OutboundElectionNotification> notifications = new ArrayList<>();
+  private List<OutboundNotification> notifyAllVoters() {
+    List<OutboundNotification> notifications = new ArrayList<>();
     for (long voter : candidateState.quorumVerifier().voters()) {
       if (voter != serverId) {
         notifications.add(notificationTo(voter));
@@ -413,8 +408,8 @@ public final class FastLeaderElection {
     return notifications;
   }
 
-  private OutboundElectionNotification notificationTo(long to) {
-    return new OutboundElectionNotification(
+  private OutboundNotification notificationTo(long to) {
+    return new OutboundNotification(
         to,
         new ElectionMessage(
             state,
@@ -426,8 +421,8 @@ public final class FastLeaderElection {
             candidateState.config()));
   }
 
-  private static FastLeaderElectionStepResult output(
-      List<OutboundElectionNotification> notifications, @Nullable ZabElectionResult result) {
-    return new FastLeaderElectionStepResult(notifications, result);
+  private static ElectionStep output(
+      List<OutboundNotification> notifications, @Nullable ZabElectionResult result) {
+    return new ElectionStep(notifications, result);
   }
 }

@@ -8,8 +8,8 @@ import io.castellan.server.config.Membership;
  * the ensemble lane.
  *
  * <p>Each change is persisted before it is acknowledged; see {@link
- * io.castellan.server.zk.zab.ZabStateMachineAction.WriteNextConfig} and {@link
- * io.castellan.server.zk.zab.ZabStateMachineAction.ActivateConfig}.
+ * io.castellan.server.zk.zab.ZabAction.WriteNextConfig} and {@link
+ * io.castellan.server.zk.zab.ZabAction.ActivateConfig}.
  */
 public final class QuorumConfigTracker {
   private final boolean reconfigEnabled;

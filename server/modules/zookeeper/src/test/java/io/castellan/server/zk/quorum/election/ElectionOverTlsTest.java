@@ -12,7 +12,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.server.tls.TlsContext;
-import io.castellan.server.zk.pipeline.QuorumChannelSecurityInitializer;
+import io.castellan.server.zk.pipeline.QuorumSecurityInitializer;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;
@@ -119,7 +119,7 @@ class ElectionOverTlsTest {
     election =
         new ElectionConnectionManager(
             lane,
-            transport.withSecurity(QuorumChannelSecurityInitializer.of(tls, null, members)),
+            transport.withSecurity(QuorumSecurityInitializer.of(tls, null, members)),
             addresses,
             new NoOpListener());
     lane.start();

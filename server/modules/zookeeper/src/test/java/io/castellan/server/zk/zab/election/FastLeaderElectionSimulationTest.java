@@ -183,14 +183,14 @@ class FastLeaderElectionSimulationTest {
     server4.lookForLeader(fourVoterState, 0);
     // Server 4 moves to election round 2. Server 1 does not adopt that round, because server 4 is
     // not in its config.
-    Deque<OutboundElectionNotification> toServer1 = new ArrayDeque<>();
+    Deque<OutboundNotification> toServer1 = new ArrayDeque<>();
     server4.lookForLeader(fourVoterState, 0).notifications().stream()
         .filter(notification -> notification.to() == 1)
         .forEach(toServer1::add);
     int exchanged = 0;
     while (!toServer1.isEmpty() && exchanged < 1000) {
       exchanged++;
-      for (OutboundElectionNotification response :
+      for (OutboundNotification response :
           server1.onMessage(4, toServer1.remove().message(), 0).notifications()) {
         server4.onMessage(1, response.message(), 0).notifications().stream()
             .filter(notification -> notification.to() == 1)

@@ -67,11 +67,10 @@ class FastLeaderElectionTest {
     FastLeaderElection election = looking(1, 3);
     election.onMessage(2, vote(2, 1), NOW_MS);
     assertEquals(NOW_MS + 200, election.deadlineMs());
-    List<OutboundElectionNotification> sent =
+    List<OutboundNotification> sent =
         election.onMessage(3, vote(3, 1), NOW_MS + 150).notifications();
     assertEquals(
-        Set.of(2L, 3L),
-        sent.stream().map(OutboundElectionNotification::to).collect(Collectors.toSet()));
+        Set.of(2L, 3L), sent.stream().map(OutboundNotification::to).collect(Collectors.toSet()));
     assertNull(election.onTimer(NOW_MS + 200).result());
     assertEquals(
         new ZabElectionResult(PeerState.FOLLOWING, new Vote(3, 0, 0), 1),
@@ -122,9 +121,8 @@ class FastLeaderElectionTest {
   void respondsToServerInEarlierRoundWithoutCountingItsVote() {
     FastLeaderElection election = looking(2, 3);
     election.lookForLeader(candidateState(3), NOW_MS);
-    List<OutboundElectionNotification> sent =
-        election.onMessage(1, vote(2, 1), NOW_MS).notifications();
-    assertEquals(List.of(1L), sent.stream().map(OutboundElectionNotification::to).toList());
+    List<OutboundNotification> sent = election.onMessage(1, vote(2, 1), NOW_MS).notifications();
+    assertEquals(List.of(1L), sent.stream().map(OutboundNotification::to).toList());
     assertEquals(2, sent.get(0).message().round());
     assertNull(election.onTimer(NOW_MS + 200).result());
   }
@@ -151,15 +149,15 @@ class FastLeaderElectionTest {
     election.onTimer(NOW_MS + 200);
     assertEquals(FastLeaderElection.NO_DEADLINE, election.deadlineMs());
     election.onEpochEstablished(4);
-    List<OutboundElectionNotification> sent =
+    List<OutboundNotification> sent =
         election.onMessage(3, vote(3, 7), NOW_MS + 300).notifications();
     assertEquals(
         List.of(
-            new OutboundElectionNotification(
+            new OutboundNotification(
                 3, new ElectionMessage(PeerState.FOLLOWING, 2, 0, 1, 4, 2, "config"))),
         sent);
     assertEquals(
-        FastLeaderElectionStepResult.NONE,
+        ElectionStep.NONE,
         election.onMessage(
             3, new ElectionMessage(PeerState.LEADING, 3, 0, 7, 4, 2, ""), NOW_MS + 300));
   }

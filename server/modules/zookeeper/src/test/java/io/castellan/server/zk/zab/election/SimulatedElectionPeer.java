@@ -151,7 +151,7 @@ final class SimulatedElectionPeer implements SimulatedHost.Program {
     execute(current, current.lookForLeader(candidateState, host.nowMs()));
   }
 
-  private void execute(FastLeaderElection current, FastLeaderElectionStepResult output) {
+  private void execute(FastLeaderElection current, ElectionStep output) {
     recorder.onVote(host.id(), current);
     output
         .notifications()

@@ -1,0 +1,66 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import java.util.List;
+
+/** The storage lanes, checkpoint writer and disk state of one log directory. Thread-safe. */
+final class LogDirStorage {
+  private final LogDirectory directory;
+  private final LogDirLanes lanes;
+  private final List<StorageLane> storageLanes;
+  private final LogDirCheckpointWriter checkpoints;
+  private final DiskSpaceMonitor diskSpace;
+  private volatile boolean stalled;
+
+  /**
+   * Creates the storage of a directory.
+   *
+   * @param maxOpenSegments the directory's share of the limit on segments with open files
+   */
+  LogDirStorage(
+      LogManager logManager, LogDirectory directory, LogDirLanes lanes, int maxOpenSegments) {
+    this.directory = directory;
+    this.lanes = lanes;
+    this.diskSpace = new DiskSpaceMonitor(directory.path());
+    this.checkpoints = new LogDirCheckpointWriter(logManager, directory, lanes.checkpoints());
+    int segmentsPerLane = Math.max(1, maxOpenSegments / lanes.storage().all().size());
+    this.storageLanes =
+        lanes.storage().all().stream()
+            .map(lane -> new StorageLane(lane, directory, segmentsPerLane, checkpoints))
+            .toList();
+  }
+
+  LogDirectory directory() {
+    return directory;
+  }
+
+  LogDirLanes lanes() {
+    return lanes;
+  }
+
+  List<StorageLane> storageLanes() {
+    return storageLanes;
+  }
+
+  /** Returns the storage lanes that have been given work. The others have no thread yet. */
+  List<StorageLane> usedStorageLanes() {
+    return storageLanes.stream().filter(StorageLane::isUsed).toList();
+  }
+
+  LogDirCheckpointWriter checkpoints() {
+    return checkpoints;
+  }
+
+  DiskSpaceMonitor diskSpace() {
+    return diskSpace;
+  }
+
+  /** Returns true if one of the directory's lanes is blocked; see {@link LogDirStallDetector}. */
+  boolean isStalled() {
+    return stalled;
+  }
+
+  void setStalled(boolean stalled) {
+    this.stalled = stalled;
+  }
+}

@@ -1,0 +1,20 @@
+package io.castellan.server.kafka.partition;
+
+import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
+
+/**
+ * The replication config and services shared by all partitions of a broker. All components are
+ * thread-safe.
+ *
+ * @param maxLagMs {@code replica.lag.time.max.ms}
+ * @param isrEligibility decides which brokers may join an ISR
+ * @param isrChangeSubmitter persists ISR changes
+ * @param fetchers fetch from leaders for follower partitions
+ * @param stats the replication metrics
+ */
+public record ReplicationContext(
+    long maxLagMs,
+    IsrEligibilityChecker isrEligibility,
+    IsrChangeSubmitter isrChangeSubmitter,
+    ReplicaFetcherService fetchers,
+    PartitionReplicationStats stats) {}

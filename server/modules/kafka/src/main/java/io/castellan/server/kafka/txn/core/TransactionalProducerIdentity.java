@@ -1,4 +1,0 @@
-package io.castellan.server.kafka.txn.core;
-
-/** Identifies a transactional producer by transactional id, producer id and epoch. */
-public record TransactionalProducerIdentity(String transactionalId, long producerId, short epoch) {}
