@@ -74,6 +74,8 @@
     <apache.zookeeper.version>3.9.5</apache.zookeeper.version>
     <!-- The classes of compat-tests that run without a profile. -->
     <compat.tests>ZkCliTest,KafkaToolsParityTest,MixedEnsembleTest,PublicApiBackwardCompatibilityTest</compat.tests>
+    <!-- Tests tagged "slow" start further JVMs or wait for real timeouts. -->
+    <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but does not record a stack trace for each read and write, which is slow. -->
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</surefire.argLine>
   </properties>
@@ -614,6 +616,7 @@
       <id>ci</id>
       <properties>
         <compat.tests>*Test</compat.tests>
+        <excludedGroups/>
       </properties>
       <build>
         <plugins>
@@ -663,12 +666,25 @@
         </plugins>
       </build>
     </profile>
+    <!-- A test that -Dtest names runs even if it is slow. -->
+    <profile>
+      <id>named-tests</id>
+      <activation>
+        <property>
+          <name>test</name>
+        </property>
+      </activation>
+      <properties>
+        <excludedGroups/>
+      </properties>
+    </profile>
     <!-- Every supported client and server release, and 20 rounds of kill -9 instead of 2. -->
     <profile>
       <id>full-matrix</id>
       <properties>
         <castellan.matrix>full</castellan.matrix>
         <compat.tests>*Test</compat.tests>
+        <excludedGroups/>
       </properties>
     </profile>
   </profiles>
