@@ -1,6 +1,7 @@
 /**
  * A small HTTP/1.1 server for the admin, metrics and console endpoints, which handles one request
- * per connection at a time.
+ * per connection at a time. {@code BlockingHttpClient} is the client for identity providers and
+ * webhooks.
  *
  * <p>A connection reads only when it can make progress: the next request after the previous
  * response, and the next body chunk after the previous one is stored. Memory is therefore bounded

@@ -1,7 +1,7 @@
 /**
  * Lanes: single-threaded executors that own the server's mutable state.
  *
- * <p>Every mutable object belongs to one lane or to one connection's event loop. Other threads
+ * <p>Most mutable objects belong to one lane or to one connection's event loop. Other threads
  * submit tasks to the lane's queue, and the lane runs them one at a time, so its state needs no
  * locks. After each batch of tasks, a lane runs its registered hooks, such as one fsync or one
  * flush, before responses are sent. This gives group commit without a timer.

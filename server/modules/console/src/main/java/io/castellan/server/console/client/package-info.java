@@ -1,4 +1,7 @@
-/** The web console's blocking Kafka client, and the admin queries that several sections share. */
+/**
+ * The web console's blocking Kafka and ZooKeeper clients, and the admin queries that several
+ * sections share.
+ */
 @NullMarked
 package io.castellan.server.console.client;
 

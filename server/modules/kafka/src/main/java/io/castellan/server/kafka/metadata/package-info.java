@@ -5,7 +5,7 @@
  * uses no clock, file or socket.
  *
  * <p>A topic is added to the image, with all of its partitions, as soon as any of its partitions
- * has a leader.
+ * has a leader. If the store had no room for their first states, it is added without leaders.
  */
 @NullMarked
 package io.castellan.server.kafka.metadata;

@@ -12,7 +12,8 @@
  * per-request metric records the batch's time once for each request in the batch.
  *
  * <p>A metric that would always be zero is omitted. Castellan has no commit processor, response
- * cache or optimized watch manager, for example, so it does not report their metrics.
+ * cache or optimized watch manager, for example, so it does not report their metrics. The exception
+ * is {@code unrecoverable_error_count}, which alert rules read.
  */
 @NullMarked
 package io.castellan.server.zk.metrics;

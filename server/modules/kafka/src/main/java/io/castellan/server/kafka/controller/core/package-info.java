@@ -4,11 +4,11 @@
  *
  * <p>{@link io.castellan.server.kafka.controller.core.ControllerStateMachine} holds the
  * controller's state and returns a {@link
- * io.castellan.server.kafka.controller.core.ControllerEventSideEffects} for each event: ZooKeeper
- * writes, requests to brokers, and metadata changes. {@code kafka.zk.controller} executes that
- * output.
+ * io.castellan.server.kafka.controller.core.ControllerEventSideEffects} for each event: writes to
+ * the metadata store, requests to brokers, and metadata changes. {@code kafka.zk.controller}
+ * executes that output.
  *
- * <p>A decision takes effect only once its znode is written, so the controller keeps it pending and
+ * <p>A decision takes effect only once it is stored, so the controller keeps it pending and
  * notifies no broker while the write is in flight.
  */
 @NullMarked

@@ -7,7 +7,9 @@
  * schedules retries.
  *
  * <p>To the coordinator: requests to verify or add a partition before a transaction's first write
- * to it (KIP-890), through {@link io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnManager}.
+ * to it (KIP-890), through {@link io.castellan.server.kafka.txn.rpc.AddPartitionsToTxnManager}. A
+ * leader that may have lost a marker looks up the outcome in the coordinator's log, through {@code
+ * InDoubtResolver}.
  */
 @NullMarked
 package io.castellan.server.kafka.txn.rpc;
