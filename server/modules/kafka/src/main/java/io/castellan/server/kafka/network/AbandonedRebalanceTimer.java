@@ -89,6 +89,13 @@ final class AbandonedRebalanceTimer {
   }
 
   private void expire(Channel channel, DelayedRequest delayed) {
+    if (!inputClosed) {
+      // The input resumed, so the client is still there.
+      if (recentRequests.size() < KafkaConnection.MAX_OUTSTANDING) {
+        recentRequests.addLast(delayed);
+      }
+      return;
+    }
     short version = delayed.header().apiVersion();
     if (delayed.header().apiKey() == ApiKey.JOIN_GROUP) {
       send(

@@ -24,6 +24,7 @@ import io.castellan.server.net.RequestBoundaryFinder;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.castellan.server.net.ConnectionHalfCloseEvent;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.util.concurrent.MockTicker;
@@ -112,6 +113,21 @@ class KafkaConnectionTest {
 
     assertEquals(0, receive(SyncGroup.Response.class).errorCode());
     assertFalse(connection.isOpen());
+  }
+
+  @Test
+  void pendingSyncGroupKeepsWaitingIfSuspectedHalfCloseWasData() {
+    startupGate.open();
+    sendSyncGroup();
+    connection.pipeline().fireUserEventTriggered(ConnectionHalfCloseEvent.SUSPECTED);
+    connection.pipeline().fireUserEventTriggered(ConnectionHalfCloseEvent.RESUMED);
+    advanceTime(AbandonedRebalanceTimer.GRACE_MS);
+    assertNull(connection.readOutbound());
+
+    syncs.get(0).send(syncResponse(0));
+    advanceTime(0);
+
+    assertEquals(0, receive(SyncGroup.Response.class).errorCode());
   }
 
   @Test
