@@ -1,5 +1,6 @@
 package io.castellan.server.heap;
 
+import java.lang.management.ManagementFactory;
 import java.lang.ref.WeakReference;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
@@ -91,7 +92,11 @@ public final class LoadGuard {
 
   /** Returns true if the heap would be nearly full with this much more. May collect garbage. */
   public static boolean lacksRoom(long bytes) {
-    if (hasFreeHeap(bytes)) {
+    // A concurrent collection leaves garbage in old regions, so it would prove nothing.
+    if (hasFreeHeap(bytes)
+        || ManagementFactory.getRuntimeMXBean()
+            .getInputArguments()
+            .contains("-XX:+ExplicitGCInvokesConcurrent")) {
       return false;
     }
     // The reference shows whether the JVM honors the request; garbage must not end a load.

@@ -1,5 +1,6 @@
 package io.castellan.server.zk.heap;
 
+import io.castellan.server.heap.LoadGuard;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.zk.tree.HeapSizes;
 import io.castellan.server.zk.tree.ZnodeTree;
@@ -28,7 +29,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BoundedTreeLoader {
   private static final int CHECK_INTERVAL_BYTES = 1 << 20;
-  private static final int MIN_FREE_BYTES = 12 << 20;
+
+  /** What the rest of the node allocates after the tree is loaded. */
+  private static final int STARTUP_BYTES = 8 << 20;
+
   private static final int LARGE_DATA_BYTES = 1024;
 
   private final ZnodeTree tree;
@@ -54,14 +58,8 @@ public final class BoundedTreeLoader {
 
   /** Asks the JVM and not the budget, because data over the budget must load if it fits. */
   private static boolean heapHasRoom(long loadedBytes) {
-    Runtime jvm = Runtime.getRuntime();
-    long usable = jvm.maxMemory() - jvm.maxMemory() / 20 - MIN_FREE_BYTES;
-    if (loadedBytes + StateBudget.PROCESS.used() < jvm.maxMemory() / 2
-        || jvm.totalMemory() - jvm.freeMemory() < usable) {
-      return true;
-    }
-    System.gc();
-    return jvm.totalMemory() - jvm.freeMemory() < usable;
+    return loadedBytes + StateBudget.PROCESS.used() < Runtime.getRuntime().maxMemory() / 2
+        || !LoadGuard.lacksRoom(STARTUP_BYTES);
   }
 
   public void beginLoad(long zxid) {
