@@ -27,7 +27,7 @@ class ServerNameTest {
     while (!Files.exists(root.resolve("bin"))) {
       root = root.resolve("..");
     }
-    assertTrue(Files.readString(root.resolve("bin/castellan-env.sh")).contains(FLAG));
+    assertTrue(Files.readString(root.resolve("libexec/castellan-env.sh")).contains(FLAG));
     Path store = directory.resolve("keys.p12");
     TestKeyStoreGenerator.addKey(store, "zk_1", "-keyalg EC");
     TestKeyStoreGenerator.addKey(store, "other", "-keyalg EC -ext SAN=dns:zk.example");
