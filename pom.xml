@@ -74,7 +74,7 @@
     <apache.zookeeper.version>3.9.5</apache.zookeeper.version>
     <!-- The classes of compat-tests that run without a profile. -->
     <compat.tests>ZkCliTest,KafkaToolsParityTest,MixedEnsembleTest,PublicApiBackwardCompatibilityTest</compat.tests>
-    <!-- Tests tagged "slow" start further JVMs or wait for real timeouts. -->
+    <!-- Tests tagged "slow" take several seconds each. Most start further JVMs or wait for real timeouts. -->
     <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but does not record a stack trace for each read and write, which is slow. -->
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</surefire.argLine>

@@ -17,10 +17,12 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests Castellan's main program by running it in a separate process. */
+@Tag("slow")
 class CastellanTest {
   private static final int TIMEOUT_SECONDS = 60;
 

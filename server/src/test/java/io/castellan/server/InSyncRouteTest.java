@@ -19,6 +19,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ class InSyncRouteTest {
 
   @Test
   @Timeout(180)
+  @Tag("slow")
   void restartedBrokerIsReadyButNotInSyncUntilItHasCaughtUp(@TempDir Path directory)
       throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1)) {

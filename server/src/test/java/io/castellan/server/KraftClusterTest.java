@@ -27,6 +27,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -72,6 +73,7 @@ class KraftClusterTest {
   }
 
   @Test
+  @Tag("slow")
   void threeNodesLoseNoAcknowledgedRecordWhenTheQuorumLeaderIsKilled() throws Exception {
     // These three node ids have the same low 8 bits. They would collide if used as ZooKeeper server
     // ids, because a session id holds only those 8 bits of the server id.

@@ -32,6 +32,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -77,6 +78,7 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
+  @Tag("slow")
   void controllerListenerWithMutualTlsRejectsClientsWithoutCertificate() throws Exception {
     Map<String, String> config = authorized("User:node");
     config.putAll(tls("SSL"));
@@ -131,6 +133,7 @@ class KraftControllerListenerSecurityTest {
   }
 
   @Test
+  @Tag("slow")
   void controllersAuthenticateWithScramCredentialsFromStorageFormat() throws Exception {
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2)) {
       cluster.define(1, "controller", scram("secret"));

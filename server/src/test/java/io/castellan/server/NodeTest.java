@@ -27,6 +27,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -164,6 +165,7 @@ class NodeTest {
    * disks are usable again.
    */
   @Test
+  @Tag("slow")
   void zooKeeperKeepsServingWhenLogDirsOfBrokerInSameProcessFail() throws Exception {
     int port = FreePorts.free();
     int kafkaPort = FreePorts.free();

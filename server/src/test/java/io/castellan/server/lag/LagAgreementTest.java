@@ -26,6 +26,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -63,6 +64,7 @@ class LagAgreementTest {
   }
 
   @Test
+  @Tag("slow")
   void deletedRecordsAreNoLag() throws Exception {
     TopicPartition partition = fill("trimmed", 1);
     commit("behind", partition, 3);
@@ -80,6 +82,7 @@ class LagAgreementTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"classic", "consumer"})
+  @Tag("slow")
   void assignedPartitionWithoutCommitCountsWhatItsLogHolds(String protocol) throws Exception {
     String group = "stuck-" + protocol;
     TopicPartition committed = fill(group, 2);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ClassArchiveTest {
   @Test
+  @Tag("slow")
   void allRequestsSucceedInClassArchiveTrainingRun(@TempDir Path dir) throws Exception {
     Path output = dir.resolve("output");
     Process training =

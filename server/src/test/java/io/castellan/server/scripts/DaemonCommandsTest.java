@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests how {@code castellan start}, {@code stop} and {@code status} find running daemons. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class DaemonCommandsTest {
   @TempDir Path dir;
   private MockReleaseDirectory release;

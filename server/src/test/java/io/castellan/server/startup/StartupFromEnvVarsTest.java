@@ -42,6 +42,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -74,6 +75,7 @@ class StartupFromEnvVarsTest {
   }
 
   @Test
+  @Tag("slow")
   void serversStartedFromConfluentVariablesUseTlsAndStoreDataOnMountedVolumes() throws Exception {
     FakeContainer zooKeeper = container("zk", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log");
     FakeContainer kafka = container("kafka", "/var/lib/kafka/data");
@@ -116,6 +118,7 @@ class StartupFromEnvVarsTest {
   }
 
   @Test
+  @Tag("slow")
   void startsCombinedKraftNodeFromApacheImageVariables() throws Exception {
     start(
         container("kafka"),

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Starts each server in a new JVM, because native libraries and security policy load only once. */
 @EnabledOnOs(OS.LINUX)
+@Tag("slow")
 class BoringSslLibraryTest {
   @TempDir private static Path keys;
   @TempDir private Path directory;

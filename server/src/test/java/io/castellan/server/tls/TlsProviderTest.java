@@ -46,6 +46,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.errors.SslAuthenticationException;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.client.ZKClientConfig;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -200,6 +201,7 @@ class TlsProviderTest {
           ed-signed | '' | p256 | truststore.location=$DIR/ed25519 endpoint.identification.algorithm= | true | anonymous TLSv1.3
           ed25519 | '' | p256 | '' | false | anonymous TLSv1.3
           """)
+  @Tag("slow")
   void clientGetsSameOutcomeAsFromJdk(
       String serverKey,
       String serverConfig,

@@ -19,6 +19,7 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +35,7 @@ class BrokerJmxMetricsTest {
   private final MBeanServer beans = ManagementFactory.getPlatformMBeanServer();
 
   @Test
+  @Tag("slow")
   void registersGroupAndQuotaMBeans(@TempDir Path dir) throws Exception {
     try (SingleBrokerTestCluster broker = new SingleBrokerTestCluster(dir);
         Admin admin = Admin.create(Map.of("bootstrap.servers", broker.bootstrap()));
@@ -89,6 +91,7 @@ class BrokerJmxMetricsTest {
    * fire.
    */
   @Test
+  @Tag("slow")
   void registersMBeansUsedByCommonAlerts(@TempDir Path dir) throws Exception {
     String controller = "kafka.controller:type=ControllerStats,name=";
     String replicas = "kafka.server:type=ReplicaManager,name=";

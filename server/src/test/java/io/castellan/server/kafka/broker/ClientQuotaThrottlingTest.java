@@ -39,6 +39,7 @@ import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -114,6 +115,7 @@ class ClientQuotaThrottlingTest {
   }
 
   @Test
+  @Tag("slow")
   void throttlesConsumerWithoutLosingRecords() throws Exception {
     produce();
     setQuota("consumer_byte_rate", 36_000.0);
@@ -133,6 +135,7 @@ class ClientQuotaThrottlingTest {
   }
 
   @Test
+  @Tag("slow")
   void throttlesShareConsumerWithoutRedeliveries() throws Exception {
     produce();
     admin.alterShareGroupOffsets("g", Map.of(new TopicPartition("t", 0), 0L)).all().get();

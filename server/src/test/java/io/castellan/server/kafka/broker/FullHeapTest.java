@@ -74,6 +74,7 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -294,6 +295,7 @@ class FullHeapTest {
   }
 
   @Test
+  @Tag("slow")
   void topicWithoutRoomForItsPartitionStatesCanBeDeletedOrCompleted() throws Exception {
     int znodes = zk.getAllChildrenNumber("/brokers/topics") + 1;
     try (AutoCloseable unused = quota("/brokers/topics", znodes + 2)) {

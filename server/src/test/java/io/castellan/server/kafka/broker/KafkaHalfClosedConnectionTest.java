@@ -31,6 +31,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -84,6 +85,7 @@ class KafkaHalfClosedConnectionTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void pendingFetchesCompleteAfterClientHalfClosesMidRequest(HalfClosingClient client)
       throws Exception {
     String topic = "fetch-" + client;

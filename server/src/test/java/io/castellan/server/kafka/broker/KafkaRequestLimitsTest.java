@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.TestInstance;
@@ -216,6 +217,7 @@ class KafkaRequestLimitsTest {
   }
 
   @TestFactory
+  @Tag("slow")
   Stream<DynamicTest> everyArrayInEveryRequestHasMaximumLength() throws IOException {
     ApiVersions.Response apiVersions =
         (ApiVersions.Response)

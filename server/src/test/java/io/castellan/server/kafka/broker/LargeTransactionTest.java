@@ -25,6 +25,7 @@ import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.AnnotatedElementContext;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -61,6 +62,7 @@ class LargeTransactionTest {
 
   /** Restarts the broker once during an open transaction and once after an abort. */
   @Test
+  @Tag("slow")
   void largeTransactionStaysAtomicAcrossRestarts() throws Exception {
     try (SingleBrokerTestCluster broker =
             new SingleBrokerTestCluster(

@@ -18,10 +18,12 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a broker with the default config on a 64-core machine spreads its work evenly. */
+@Tag("slow")
 class ManyCoresBrokerTest {
   private static final int EVENT_LOOPS = 63;
   private static final int STORAGE_LANES = 32;

@@ -36,6 +36,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -199,6 +200,7 @@ class UnusableDynamicConfigTest {
   }
 
   @Test
+  @Tag("slow")
   void changesThatWouldBreakTheBrokerAreRefused() throws Exception {
     start("SSL");
     assertRefused(KEYS, file("mixed.pem", other.withKeyOf(own).pem()), "does not match");
@@ -215,6 +217,7 @@ class UnusableDynamicConfigTest {
   }
 
   @Test
+  @Tag("slow")
   void startsWithStaticValuesAndLetsTheBadOnesBeDeleted() throws Exception {
     start("PLAINTEXT");
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -270,6 +273,7 @@ class UnusableDynamicConfigTest {
   }
 
   @Test
+  @Tag("slow")
   void startsWithExtremeValuesOfEveryKey() throws Exception {
     start("PLAINTEXT");
     for (String value : List.of("0", "-1", "2147483647", "9223372036854775807", "NaN")) {

@@ -37,6 +37,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -59,6 +60,7 @@ class MonitoringConfigTest {
   // connected.
   @SuppressWarnings("try")
   @Test
+  @Tag("slow")
   void everyDashboardAndAlertQueryReturnsData() throws Exception {
     Optional<Path> program = findOnPath("prometheus");
     assumeTrue(

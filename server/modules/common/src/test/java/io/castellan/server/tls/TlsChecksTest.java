@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,6 +65,7 @@ class TlsChecksTest {
   }
 
   @Test
+  @Tag("slow")
   void keyOfAnotherCertificateIsRefusedInEveryKindOfStore() throws Exception {
     for (int i = 0; i < IDENTITIES.size(); i++) {
       // The next identity has the same algorithm and another one in turn.

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -221,6 +222,7 @@ final class ZkClientTest {
 
   /** A pause of the client's own process must not be mistaken for an unresponsive server. */
   @Test
+  @Tag("slow")
   void clientStaysConnectedAfterLongPauseOfItsEventLoop() throws Exception {
     recorder.next("CONNECTED");
     assertTrue(call(done -> client.exists("/", false, done::accept)).isOk());

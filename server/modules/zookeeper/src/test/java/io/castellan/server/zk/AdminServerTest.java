@@ -37,6 +37,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -359,6 +360,7 @@ class AdminServerTest {
   }
 
   @Test
+  @Tag("slow")
   void limitsConcurrentLargeResponses() throws Exception {
     withFourUnreadResponses(
         600_000,
@@ -373,6 +375,7 @@ class AdminServerTest {
   }
 
   @Test
+  @Tag("slow")
   void timesOutUnreadLargeResponses() throws Exception {
     withFourUnreadResponses(
         12_000,

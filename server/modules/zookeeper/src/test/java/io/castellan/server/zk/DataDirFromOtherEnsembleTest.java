@@ -14,6 +14,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ class DataDirFromOtherEnsembleTest {
    * would win the next election and overwrite this ensemble's data.
    */
   @Test
+  @Tag("slow")
   void serverWithAnotherEnsemblesNewerDataShutsDown() throws Exception {
     createForeignData(3, 1);
     try (TestEnsemble ensemble =

@@ -31,6 +31,7 @@ import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -114,6 +115,7 @@ class MntrMetricsCoverageTest {
   }
 
   @Test
+  @Tag("slow")
   void eachMntrMetricIncreasesWhenTheActivityItMeasuresOccurs() throws Exception {
     try (TestZkServer server = TestZkServer.start(directory)) {
       ZooKeeper client = server.client();

@@ -15,6 +15,7 @@ import org.apache.zookeeper.Op;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.ZooKeeper.States;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 @SuppressWarnings("try")
 class ReadOnlyModeTest {
   @Test
+  @Tag("slow")
   void servesReadOnlyClientsWithoutQuorum(@TempDir Path directory) throws Exception {
     try (TestEnsemble ensemble =
         new TestEnsemble(directory, 3, 0).withProperty("readonlymode.enabled", "true")) {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ class SlowLearnerTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @Tag("slow")
   void slowSyncCompletesDespiteExceedingInitAndSyncLimits(boolean forceSnapshotSync)
       throws Exception {
     TestEnsemble unconfigured = new TestEnsemble(directory, 3, 0);
@@ -70,6 +72,7 @@ class SlowLearnerTest {
    * minutes, because the leader's PINGs are small and fit in the socket buffers.
    */
   @Test
+  @Tag("slow")
   void leaderStopsWaitingForLearnerThatHangsAfterNewLeader() throws Exception {
     try (TestEnsemble ensemble = new TestEnsemble(directory, 2, 0);
         ScriptedZabFollower follower = new ScriptedZabFollower(ensemble, 1, 2)) {

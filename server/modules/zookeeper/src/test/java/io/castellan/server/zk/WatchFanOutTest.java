@@ -20,6 +20,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -45,6 +46,7 @@ class WatchFanOutTest {
   @TempDir private Path directory;
 
   @Test
+  @Tag("slow")
   void notifiesTenThousandWatchersWithoutStallingOtherClients() throws Exception {
     int count = Math.min(WATCHERS, freeDescriptors() / 2);
     List<RawZkClient> watchers = new ArrayList<>();

@@ -33,6 +33,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.Watcher.Event.EventType;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -188,6 +189,7 @@ class ZkEnsembleIntegrationTest {
 
   /** Simulates a connection dropped by a firewall, where neither side sees it close. */
   @Test
+  @Tag("slow")
   void closesAbandonedConnectionAfterSessionMovesToAnotherServer() throws Exception {
     createEnsemble(2, 0).startAll();
     ensemble.awaitLeader();
@@ -220,6 +222,7 @@ class ZkEnsembleIntegrationTest {
    * few leader changes, the server would reach its limit and stop reading from clients.
    */
   @Test
+  @Tag("slow")
   void followersOutstandingRequestCountReturnsToZeroAfterLeaderFails() throws Exception {
     createEnsemble(3, 0).startAll();
     long oldLeader = ensemble.awaitLeader();
@@ -276,6 +279,7 @@ class ZkEnsembleIntegrationTest {
    * behind.
    */
   @Test
+  @Tag("slow")
   void syncsLaggingFollowerAfterFewOrManyMissedWrites() throws Exception {
     createEnsemble(3, 0).startAll();
     long leader = ensemble.awaitLeader();

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +70,7 @@ class ZkHalfCloseTest {
    */
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void respondsToAllPipelinedRequestsWhenClientHalfClosesMidFrame(HalfClosingClient client)
       throws Exception {
     int creates = 2100;

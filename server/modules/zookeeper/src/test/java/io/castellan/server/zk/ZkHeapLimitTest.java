@@ -27,6 +27,7 @@ import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.apache.zookeeper.data.ACL;
 import org.apache.zookeeper.data.Id;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
@@ -90,6 +91,7 @@ class ZkHeapLimitTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void floodIsRefusedUntilItsStateIsGone(Flood flood) throws Exception {
     try (TestZkServer server = TestZkServer.start(directory, budget)) {
       ZooKeeper flooder = server.client();

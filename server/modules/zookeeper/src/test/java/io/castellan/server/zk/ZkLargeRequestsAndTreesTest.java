@@ -32,6 +32,7 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -50,6 +51,7 @@ class ZkLargeRequestsAndTreesTest {
   @TempDir Path directory;
 
   @Test
+  @Tag("slow")
   void hugeMultiIsAtomicAndSurvivesRestart() throws Exception {
     long zxid;
     try (TestZkServer server = TestZkServer.start(directory, LARGE_LIMITS);
@@ -117,6 +119,7 @@ class ZkLargeRequestsAndTreesTest {
   }
 
   @Test
+  @Tag("slow")
   void supportsTreeTwoThousandLevelsDeep() throws Exception {
     String deepest = "/d".repeat(LEVELS);
     try (TestZkServer server = TestZkServer.start(directory);

@@ -44,6 +44,7 @@ import java.util.function.Consumer;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -164,6 +165,7 @@ class ZkMisbehavingClientTest {
   }
 
   @Test
+  @Tag("slow")
   void disconnectsClientThatDoesNotReadWatchEvents() throws Exception {
     String path = "/" + "n".repeat(60_000);
     int events = 1500;

@@ -33,6 +33,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -149,6 +150,7 @@ class ZkProtocolEdgeCasesTest {
   }
 
   @Test
+  @Tag("slow")
   void reconnectingClientWithManyWatchesReceivesEveryMissedEvent() throws Exception {
     // The client re-registers its watches in several requests of at most 128 KiB (ZOOKEEPER-706).
     int count = 1500;

@@ -12,6 +12,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -20,6 +21,7 @@ class InterBrokerAddressChangeTest {
   private static final int MOVED = 1;
 
   @Test
+  @Tag("slow")
   void otherBrokersConnectToNewAddress(@TempDir Path dir) throws Exception {
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());
         Admin admin = cluster.admin();

@@ -24,6 +24,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -145,6 +146,7 @@ class MaliciousKafkaClientTest {
   }
 
   @Test
+  @Tag("slow")
   void totalMemoryOfLargeIncompleteFramesIsBounded() throws Exception {
     UnfinishedFrames unfinished = PartialFrameCounter.newLimit(64 << 20);
     ListenerContext listenerContext =

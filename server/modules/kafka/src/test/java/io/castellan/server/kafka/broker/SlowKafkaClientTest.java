@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,7 @@ class SlowKafkaClientTest {
   }
 
   @Test
+  @Tag("slow")
   void respondsToPipelinedRequestsInOrder() throws Exception {
     int count = 10_000;
     try (RawKafkaClient client = new RawKafkaClient(broker.address())) {
@@ -136,6 +138,7 @@ class SlowKafkaClientTest {
   }
 
   @Test
+  @Tag("slow")
   void idleTimeoutClosesIdleConnectionButNotDelayedFetch() throws Exception {
     broker.close();
     broker = new TestBrokerWithoutZooKeeper(dir, ListenerContext.unlimited(), 1_000);
@@ -158,6 +161,7 @@ class SlowKafkaClientTest {
    * forever.
    */
   @Test
+  @Tag("slow")
   void slowReaderIsNotClosedAsIdle() throws Exception {
     fill();
     broker.close();

@@ -27,6 +27,7 @@ import org.apache.kafka.common.TopicPartitionReplica;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.serialization.IntegerSerializer;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -51,6 +52,7 @@ class StalledLogDirectoryTest {
   @TempDir Path dir;
 
   @Test
+  @Tag("slow")
   void stalledLogDirectoryRecoversWithoutBlockingOtherDirectory() throws Exception {
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, CONFIG)) {
       FaultyDisk disk = ThreeBrokerFaultsTest.faultyDisk(cluster);

@@ -23,6 +23,7 @@ import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ class ThreeBrokerFaultsTest {
   @TempDir Path dir;
 
   @Test
+  @Tag("slow")
   void followerWithHungDiskLeavesAndRejoinsIsr() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster =
@@ -84,6 +86,7 @@ class ThreeBrokerFaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void restartedBrokerRegainsPreferredLeadership() throws Exception {
     Map<String, String> fastRebalance = Map.of("leader.imbalance.check.interval.seconds", "1");
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, fastRebalance);
@@ -100,6 +103,7 @@ class ThreeBrokerFaultsTest {
   }
 
   @Test
+  @Tag("slow")
   void followerWithFullDiskLeavesIsrAndRejoinsWhenSpaceIsFreed() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster =
@@ -188,6 +192,7 @@ class ThreeBrokerFaultsTest {
 
   /** Simulates an ensemble that has lost its quorum. */
   @Test
+  @Tag("slow")
   void brokersKeepServingWhileZooKeeperIsDown() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());

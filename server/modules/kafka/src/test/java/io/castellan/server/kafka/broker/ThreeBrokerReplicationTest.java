@@ -33,6 +33,7 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -119,6 +120,7 @@ class ThreeBrokerReplicationTest {
    * would truncate their whole logs.
    */
   @Test
+  @Tag("slow")
   void keepsAckedRecordsWhenLastIsrMemberLosesItsDisk() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (Admin admin = cluster.admin();
@@ -143,6 +145,7 @@ class ThreeBrokerReplicationTest {
   }
 
   @Test
+  @Tag("slow")
   void deletesTopicWhileOneReplicaIsDown() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (Admin admin = cluster.admin()) {
@@ -217,6 +220,7 @@ class ThreeBrokerReplicationTest {
    * other two.
    */
   @Test
+  @Tag("slow")
   void reportsGroupLagForPartitionsLedByOtherBrokers() throws Exception {
     int metricsPort = FreePorts.free();
     cluster.stop(0);

@@ -23,6 +23,7 @@ import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -68,6 +69,7 @@ class ThreeBrokerShareGroupTest {
   }
 
   @Test
+  @Tag("slow")
   void rollingRestartLosesNoRecordsAndNeverRedeliversAcknowledgedOnes() throws Exception {
     try (KafkaShareConsumer<Integer, Integer> member = member()) {
       readAll(member);

@@ -19,6 +19,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.IntegerDeserializer;
 import org.apache.kafka.common.serialization.IntegerSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -38,6 +39,7 @@ class ThreeBrokerTransactionsTest {
   private int next;
 
   @Test
+  @Tag("slow")
   void commitsAndAbortsRecordsAndOffsetsDuringRollingRestart(@TempDir Path dir) throws Exception {
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, BROKER_CONFIG);
         Admin admin = cluster.admin()) {

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ class ZkCrashRecoveryTest {
   private int directoryCount;
 
   @Test
+  @Tag("slow")
   void ackedWritesSurviveCrashAtEveryDiskOperation() throws IOException {
     long seed = 11;
     FaultyDisk disk = FaultyDisk.over(newDirectory());
@@ -68,6 +70,7 @@ class ZkCrashRecoveryTest {
   }
 
   @Test
+  @Tag("slow")
   void ackedWritesSurviveFailureOfAnyDiskOperation() throws IOException {
     FaultyDisk healthyDisk = FaultyDisk.over(newDirectory());
     runWorkload(healthyDisk, 13);

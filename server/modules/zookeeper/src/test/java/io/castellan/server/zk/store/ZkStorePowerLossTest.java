@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,6 +50,7 @@ class ZkStorePowerLossTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
+  @Tag("slow")
   void recoversAllFsyncedTransactionsAfterCrashAtAnyPoint(long seed) throws IOException {
     FaultyDisk disk = FaultyDisk.over(real);
     runWorkload(disk, 0, new Random(seed), 12);

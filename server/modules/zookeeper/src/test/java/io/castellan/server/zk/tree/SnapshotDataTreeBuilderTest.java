@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.RepetitionInfo;
 import org.junit.jupiter.api.Test;
@@ -34,6 +35,7 @@ class SnapshotDataTreeBuilderTest {
   }
 
   @RepeatedTest(20)
+  @Tag("slow")
   void acceptsZnodesInAnyOrderIfParentsPrecedeChildren(RepetitionInfo info) {
     long seed = info.getCurrentRepetition();
     Random random = new Random(seed);

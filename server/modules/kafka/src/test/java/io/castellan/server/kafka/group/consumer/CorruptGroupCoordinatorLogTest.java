@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -30,6 +31,7 @@ class CorruptGroupCoordinatorLogTest {
   private static final int LOGS = Integer.getInteger("castellan.seeds", 50) * 20;
 
   @Test
+  @Tag("slow")
   void coordinatorSurvivesCorruptGroupRecords() {
     List<List<CoordinatorRecord>> logs = new ArrayList<>();
     for (int seed = 0; seed < 20; seed++) {

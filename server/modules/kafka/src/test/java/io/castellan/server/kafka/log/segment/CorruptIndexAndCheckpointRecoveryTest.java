@@ -24,6 +24,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -90,6 +91,7 @@ class CorruptIndexAndCheckpointRecoveryTest {
         "castellan.mark",
         "castellan.txnindexes"
       })
+  @Tag("slow")
   void noChangedBitChangesAnAnswer(String suffix) throws Exception {
     for (boolean clean : new boolean[] {true, false}) {
       try (PartitionLogFixture test =

@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests producer epochs, transaction timeouts and transactional id expiration. */
@@ -320,6 +321,7 @@ class TransactionCoordinatorShardTest {
   }
 
   @Test
+  @Tag("slow")
   void commitsTransactionWithTenThousandPartitions() {
     assertEquals("70 0", init(-1, NO_EPOCH));
     Set<TopicPartition> all = new HashSet<>();

@@ -32,6 +32,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests cluster membership against Apache ZooKeeper. A second client acts as the admin tools. */
@@ -239,6 +240,7 @@ final class ZkBrokerLifecycleTest extends BrokerMembershipTestBase {
   }
 
   @Test
+  @Tag("slow")
   void failsToJoinWhenBrokerIdIsInUse() throws Exception {
     joinedBroker("");
     Map<String, String> shortTimeout = properties("");
