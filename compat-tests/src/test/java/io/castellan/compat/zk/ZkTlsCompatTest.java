@@ -163,6 +163,9 @@ class ZkTlsCompatTest {
             client.runInteractive(
                 ApacheCliTool.ZK_CLI,
                 List.of(
+                    // Waits for the session. Apache's server can respond to an early addauth
+                    // before it responds to the connect request, which its client cannot parse.
+                    "ls /zookeeper",
                     "addauth x509",
                     "create " + root + " x auth::cdrwa",
                     "getAcl " + root,
