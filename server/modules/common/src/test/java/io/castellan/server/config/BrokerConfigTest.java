@@ -36,6 +36,7 @@ class BrokerConfigTest {
           "alter.config.policy.class.name",
           "client.quota.callback.class",
           "create.topic.policy.class.name",
+          "zookeeper.metadata.migration.enable",
           "principal.builder.class");
 
   private static final Pattern BOUND =
