@@ -19,5 +19,6 @@ cp -a "$installation"/* "$root/opt/castellan"
 cp "$docker"/bin/* "$docker/install.sh" "$root/opt/castellan/docker"
 chroot "$root" bash /opt/castellan/docker/install.sh
 cp -a "$init_scripts"/. "$root/docker-entrypoint-initdb.d"
-exec chroot "$root" setpriv --reuid 1000 --regid 1000 --clear-groups \
+# A change of user clears the signal that unshare --kill-child has set.
+exec chroot "$root" setpriv --reuid 1000 --regid 1000 --clear-groups --pdeathsig KILL \
   env -C /var/lib/castellan HOME=/var/lib/castellan CASTELLAN_DATA_DIR=/var/lib/castellan "$@"
