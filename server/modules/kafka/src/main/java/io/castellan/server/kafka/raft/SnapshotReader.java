@@ -1,0 +1,107 @@
+package io.castellan.server.kafka.raft;
+
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.kafka.raft.core.Control;
+import io.castellan.server.kafka.raft.core.RaftBatch;
+import io.castellan.server.kafka.raft.core.VoterSet;
+import io.castellan.server.storage.StorageException;
+import java.nio.file.Path;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.NoSuchElementException;
+
+/**
+ * Iterates over the record values of a {@link SnapshotFile}, one batch in memory at a time. Every
+ * method throws {@link StorageException} if the file is damaged, which includes a missing footer.
+ */
+public final class SnapshotReader implements Iterator<byte[]>, AutoCloseable {
+  private final Path path;
+  private final BatchFileReader batches;
+  private Iterator<byte[]> values = Collections.emptyIterator();
+  private long lastTimestampMs;
+  private int kraftVersion;
+  private VoterSet voters = VoterSet.EMPTY;
+  private long nextOffset;
+  private boolean finished;
+
+  private SnapshotReader(Path path) {
+    this.path = path;
+    this.batches = new BatchFileReader(path);
+  }
+
+  /** Opens a snapshot and reads its header. */
+  public static SnapshotReader open(Path path) {
+    SnapshotReader reader = new SnapshotReader(path);
+    try {
+      reader.advance();
+      return reader;
+    } catch (RuntimeException e) {
+      reader.close();
+      throw e;
+    }
+  }
+
+  public SnapshotFile.Header header() {
+    return new SnapshotFile.Header(lastTimestampMs, kraftVersion, voters);
+  }
+
+  @Override
+  public boolean hasNext() {
+    advance();
+    return values.hasNext();
+  }
+
+  @Override
+  public byte[] next() {
+    if (!hasNext()) {
+      throw new NoSuchElementException();
+    }
+    return values.next();
+  }
+
+  private void advance() {
+    while (!values.hasNext() && !finished) {
+      RaftBatch batch;
+      try {
+        batch = batches.next();
+      } catch (InvalidRecordException | DecodeException e) {
+        throw damaged(String.valueOf(e.getMessage()));
+      }
+      if (batch == null) {
+        throw damaged("the file ends before the snapshot's footer");
+      }
+      if (batch.baseOffset() != nextOffset) {
+        throw damaged("expected offset " + nextOffset + " but found " + batch.baseOffset());
+      }
+      if (nextOffset == 0
+          && batch.controls().stream().noneMatch(Control.SnapshotHeader.class::isInstance)) {
+        throw damaged("the file does not start with a snapshot's header");
+      }
+      nextOffset = batch.endOffset();
+      values = batch.values().iterator();
+      batch.controls().forEach(this::apply);
+    }
+  }
+
+  private void apply(Control control) {
+    if (control instanceof Control.SnapshotHeader header) {
+      lastTimestampMs = header.lastTimestampMs();
+    } else if (control instanceof Control.KraftVersion version) {
+      kraftVersion = version.version();
+    } else if (control instanceof Control.Voters set) {
+      voters = set.voters();
+    } else if (control instanceof Control.SnapshotFooter) {
+      finished = true;
+    }
+  }
+
+  private StorageException damaged(String problem) {
+    return StorageException.corrupt(path, batches.position(), problem);
+  }
+
+  @Override
+  public void close() {
+    batches.close();
+  }
+}

@@ -1,0 +1,35 @@
+package io.castellan.server.kafka.raft.core;
+
+import io.castellan.server.config.HostPort;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * Who this node is, and how it finds and times the quorum.
+ *
+ * @param self {@code node.id} and the id of the metadata log directory
+ * @param listener the first of {@code controller.listener.names}, on which peers are reached
+ * @param endpoints the advertised controller listeners by name; empty on a node that is only a
+ *     broker, which never votes
+ * @param staticVoters {@code controller.quorum.voters}, which the voters in the log override
+ * @param bootstrapServers {@code controller.quorum.bootstrap.servers}
+ * @param autoJoin {@code controller.quorum.auto.join.enable}
+ * @param electionTimeoutMs {@code controller.quorum.election.timeout.ms}
+ * @param electionBackoffMaxMs {@code controller.quorum.election.backoff.max.ms}
+ * @param fetchTimeoutMs {@code controller.quorum.fetch.timeout.ms}
+ * @param requestTimeoutMs {@code controller.quorum.request.timeout.ms}
+ * @param retryBackoffMs {@code controller.quorum.retry.backoff.ms}
+ */
+public record QuorumConfig(
+    String clusterId,
+    ReplicaKey self,
+    String listener,
+    Map<String, HostPort> endpoints,
+    Map<Integer, HostPort> staticVoters,
+    List<HostPort> bootstrapServers,
+    boolean autoJoin,
+    int electionTimeoutMs,
+    int electionBackoffMaxMs,
+    int fetchTimeoutMs,
+    int requestTimeoutMs,
+    int retryBackoffMs) {}
