@@ -40,10 +40,16 @@
     <snappy-java.version>1.1.10.8</snappy-java.version>
     <lz4-java.version>1.10.1</lz4-java.version>
     <mapdb.version>3.1.0</mapdb.version>
-    <mapdb.kotlin.version>1.9.25</mapdb.kotlin.version>
     <mapdb.eclipse-collections.version>10.4.0</mapdb.eclipse-collections.version>
     <mapdb.guava.version>33.4.0-jre</mapdb.guava.version>
     <mapdb.elsa.version>3.0.0-M5</mapdb.elsa.version>
+    <!-- For MapDB and Wire. -->
+    <kotlin.version>2.2.20</kotlin.version>
+    <avro.version>1.12.2</avro.version>
+    <protobuf.version>4.36.2</protobuf.version>
+    <wire.version>7.2.2</wire.version>
+    <okio.version>3.18.2</okio.version>
+    <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <jose4j.version>0.9.7</jose4j.version>
     <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
@@ -144,7 +150,7 @@
       <dependency>
         <groupId>org.jetbrains.kotlin</groupId>
         <artifactId>kotlin-stdlib</artifactId>
-        <version>${mapdb.kotlin.version}</version>
+        <version>${kotlin.version}</version>
         <exclusions>
           <exclusion>
             <groupId>*</groupId>
@@ -227,6 +233,68 @@
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
+      </dependency>
+      <!-- The schema formats. Each loads with the first schema of its type. Wire parses .proto files, which protobuf-java cannot.
+           The exclusions are for what is not used: Avro's container files, Wire's code generators, and schemas in YAML. -->
+      <dependency>
+        <groupId>org.apache.avro</groupId>
+        <artifactId>avro</artifactId>
+        <version>${avro.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.google.protobuf</groupId>
+        <artifactId>protobuf-java</artifactId>
+        <version>${protobuf.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.squareup.wire</groupId>
+        <artifactId>wire-schema-jvm</artifactId>
+        <version>${wire.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.squareup.wire</groupId>
+        <artifactId>wire-runtime-jvm</artifactId>
+        <version>${wire.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.squareup.okio</groupId>
+        <artifactId>okio-jvm</artifactId>
+        <version>${okio.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.networknt</groupId>
+        <artifactId>json-schema-validator</artifactId>
+        <version>${json-schema-validator.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
       </dependency>
       <!-- @NullMarked and @Nullable, which NullAway checks. -->
       <dependency>

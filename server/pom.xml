@@ -35,6 +35,11 @@
     </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
+      <artifactId>castellan-schemas</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
       <artifactId>castellan-console</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -19,6 +19,7 @@
     <module>zookeeper</module>
     <module>kafka</module>
     <module>amqp</module>
+    <module>schemas</module>
     <module>console</module>
   </modules>
 

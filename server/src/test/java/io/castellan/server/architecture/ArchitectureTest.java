@@ -150,6 +150,25 @@ class ArchitectureTest {
         forbid("the console is only a client", "server.console", "server.kafka"),
         forbid("the console is only a client", "server.console", "server.zk"),
         forbid("the console is only a client", "server.console", "server.amqp"),
+        forbid("the registry is only a client of the broker", "server.schemas", "server.kafka"),
+        new Rule(
+            "a schema format's libraries load only with a schema of that format",
+            noClasses()
+                .that(
+                    not(
+                        in(
+                            "server.schemas.avro",
+                            "server.schemas.protobuf",
+                            "server.schemas.json")))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                    "org.apache.avro..",
+                    "com.google.protobuf..",
+                    "com.squareup..",
+                    "com.networknt.."),
+            "server.schemas",
+            "org.apache.avro.Schema schema;"),
         forbid("the broker works with any ZooKeeper server", "server.kafka", "server.zk"),
         new Rule(
             "only kafka.zk knows that the broker's metadata is in ZooKeeper",
@@ -238,6 +257,7 @@ class ArchitectureTest {
                             "org.codehaus.plexus..",
                             "com.google.gson..",
                             "org.objectweb.asm..")
+                        .and(not(resideInAnyPackage("org.apache.avro..")))
                         .or(in("server.clienttools"))),
             "server.net",
             "org.eclipse.aether.RepositorySystem resolver;"),

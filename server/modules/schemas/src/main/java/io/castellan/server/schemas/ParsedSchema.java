@@ -1,0 +1,51 @@
+package io.castellan.server.schemas;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** A valid schema with its references resolved. Any thread may use it. */
+public interface ParsedSchema {
+  SchemaType type();
+
+  /**
+   * Returns the text that Confluent's registry stores and returns. With the references, it is the
+   * schema's identity.
+   */
+  String canonical();
+
+  /** Returns the text that takes the place of {@link #canonical} under {@code normalize=true}. */
+  String normalized();
+
+  /** Returns the text for {@code format=serialized}, which differs only for Protobuf. */
+  default String serialized() {
+    return canonical();
+  }
+
+  /** Returns the text over several lines, for people to read and compare. */
+  String pretty();
+
+  /** Returns the full names of a Protobuf schema's messages, the default one first. */
+  default List<String> messageNames() {
+    return List.of();
+  }
+
+  /** Returns why this schema cannot read the data of {@code writer}, which has the same type. */
+  List<Incompatibility> checkReads(ParsedSchema writer, Direction direction);
+
+  /**
+   * Decodes what follows the schema id in a record, and leaves the buffer's position alone.
+   *
+   * @throws InvalidDataException if the bytes do not match this schema
+   */
+  JsonNode decode(ByteBuffer payload);
+
+  /**
+   * Encodes JSON, in the form that {@link #decode} returns, as what follows the schema id.
+   *
+   * @param messageName one of {@link #messageNames}, or null for the default
+   * @throws InvalidDataException if the JSON does not match this schema
+   */
+  byte[] encode(String json, @Nullable String messageName);
+}
