@@ -3,13 +3,12 @@ package io.castellan.kafka.protocol;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Kafka APIs that a ZooKeeper-mode broker supports, each with its numeric key, version range
- * and header versions.
+ * The Kafka APIs that brokers and controllers support, each with its numeric key, version range and
+ * header versions.
  *
  * <p>Each version range is the union of those of Apache Kafka 0.8 to 4.4, so any client finds a
- * common version. Of the KRaft-only keys, only DescribeQuorum is included; the others (52 to 54,
- * 59, 62 to 64, 70, 73, 80 to 82, 94) are omitted. This enum defines which versions can be
- * serialized; the server decides which of them a listener advertises.
+ * common version. This enum defines which versions can be serialized; the server decides which of
+ * them a listener advertises.
  *
  * <p>See the Kafka protocol guide, and KIP-482 for flexible versions and their headers.
  */
@@ -66,25 +65,37 @@ public enum ApiKey {
   ALTER_CLIENT_QUOTAS(49, "AlterClientQuotas", 0, 1, 1),
   DESCRIBE_USER_SCRAM_CREDENTIALS(50, "DescribeUserScramCredentials", 0, 0, 0),
   ALTER_USER_SCRAM_CREDENTIALS(51, "AlterUserScramCredentials", 0, 0, 0),
+  VOTE(52, "Vote", 0, 2, 0),
+  BEGIN_QUORUM_EPOCH(53, "BeginQuorumEpoch", 0, 1, 1),
+  END_QUORUM_EPOCH(54, "EndQuorumEpoch", 0, 1, 1),
   DESCRIBE_QUORUM(55, "DescribeQuorum", 0, 2, 0),
   ALTER_PARTITION(56, "AlterPartition", 0, 3, 0),
   UPDATE_FEATURES(57, "UpdateFeatures", 0, 2, 0),
   ENVELOPE(58, "Envelope", 0, 0, 0),
+  FETCH_SNAPSHOT(59, "FetchSnapshot", 0, 1, 0),
   DESCRIBE_CLUSTER(60, "DescribeCluster", 0, 2, 0),
   DESCRIBE_PRODUCERS(61, "DescribeProducers", 0, 0, 0),
+  BROKER_REGISTRATION(62, "BrokerRegistration", 0, 4, 0),
+  BROKER_HEARTBEAT(63, "BrokerHeartbeat", 0, 2, 0),
+  UNREGISTER_BROKER(64, "UnregisterBroker", 0, 0, 0),
   DESCRIBE_TRANSACTIONS(65, "DescribeTransactions", 0, 0, 0),
   LIST_TRANSACTIONS(66, "ListTransactions", 0, 2, 0),
   ALLOCATE_PRODUCER_IDS(67, "AllocateProducerIds", 0, 0, 0),
   CONSUMER_GROUP_HEARTBEAT(68, "ConsumerGroupHeartbeat", 0, 1, 0),
   CONSUMER_GROUP_DESCRIBE(69, "ConsumerGroupDescribe", 0, 1, 0),
+  CONTROLLER_REGISTRATION(70, "ControllerRegistration", 0, 0, 0),
   GET_TELEMETRY_SUBSCRIPTIONS(71, "GetTelemetrySubscriptions", 0, 0, 0),
   PUSH_TELEMETRY(72, "PushTelemetry", 0, 0, 0),
+  ASSIGN_REPLICAS_TO_DIRS(73, "AssignReplicasToDirs", 0, 0, 0),
   LIST_CONFIG_RESOURCES(74, "ListConfigResources", 0, 1, 0),
   DESCRIBE_TOPIC_PARTITIONS(75, "DescribeTopicPartitions", 0, 0, 0),
   SHARE_GROUP_HEARTBEAT(76, "ShareGroupHeartbeat", 1, 1, 0),
   SHARE_GROUP_DESCRIBE(77, "ShareGroupDescribe", 1, 1, 0),
   SHARE_FETCH(78, "ShareFetch", 1, 2, 0),
   SHARE_ACKNOWLEDGE(79, "ShareAcknowledge", 1, 2, 0),
+  ADD_RAFT_VOTER(80, "AddRaftVoter", 0, 1, 0),
+  REMOVE_RAFT_VOTER(81, "RemoveRaftVoter", 0, 0, 0),
+  UPDATE_RAFT_VOTER(82, "UpdateRaftVoter", 0, 0, 0),
   INITIALIZE_SHARE_GROUP_STATE(83, "InitializeShareGroupState", 0, 0, 0),
   READ_SHARE_GROUP_STATE(84, "ReadShareGroupState", 0, 0, 0),
   WRITE_SHARE_GROUP_STATE(85, "WriteShareGroupState", 0, 1, 0),
@@ -95,9 +106,10 @@ public enum ApiKey {
   DESCRIBE_SHARE_GROUP_OFFSETS(90, "DescribeShareGroupOffsets", 0, 1, 0),
   ALTER_SHARE_GROUP_OFFSETS(91, "AlterShareGroupOffsets", 0, 0, 0),
   DELETE_SHARE_GROUP_OFFSETS(92, "DeleteShareGroupOffsets", 0, 0, 0),
-  STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE(93, "StreamsGroupTopologyDescriptionUpdate", 0, 0, 0);
+  STREAMS_GROUP_TOPOLOGY_DESCRIPTION_UPDATE(93, "StreamsGroupTopologyDescriptionUpdate", 0, 0, 0),
+  UNREGISTER_CONTROLLER(94, "UnregisterController", 0, 0, 0);
 
-  private static final @Nullable ApiKey[] BY_ID = new ApiKey[94];
+  private static final @Nullable ApiKey[] BY_ID = new ApiKey[95];
 
   static {
     for (ApiKey key : values()) {

@@ -44,8 +44,7 @@ class ApiKeyTest {
   @Test
   void forIdReturnsNullForUnsupportedApiKeys() {
     assertNull(ApiKey.forId(-1));
-    assertNull(ApiKey.forId(62));
-    assertNull(ApiKey.forId(94));
+    assertNull(ApiKey.forId(95));
     assertEquals(ApiKey.PRODUCE, ApiKey.forId(0));
     for (ApiKey key : ApiKey.values()) {
       assertEquals(key, ApiKey.forId(key.id()));

@@ -1,5 +1,7 @@
 package io.castellan.kafka.protocol.schema;
 
+import io.castellan.kafka.protocol.DecodeException;
+import io.netty.buffer.ByteBuf;
 import java.util.Arrays;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -64,6 +66,37 @@ public final class Codecs {
     Codec<?> cached =
         versions != null && version >= 0 && version < versions.length ? versions[version] : null;
     return cached != null ? (Codec<T>) cached : (Codec<T>) build(type, version);
+  }
+
+  /**
+   * Reads a stored message that must fill the buffer and be understood in full. The cache must be
+   * {@link #interpreted}.
+   *
+   * @param type a record annotated with {@link Versions}
+   * @throws DecodeException if the message is malformed, or has an unknown version, an unknown
+   *     tagged field or trailing bytes
+   */
+  public <T extends Record> T readWhole(Class<T> type, int version, ByteBuf in) {
+    if (compiler != null) {
+      throw new IllegalStateException("A compiled codec skips unknown tagged fields");
+    }
+    Versions known = type.getAnnotation(Versions.class);
+    if (version < known.first() || version > known.last()) {
+      throw new DecodeException(
+              "unknown version: "
+                  + version
+                  + " (expected: "
+                  + known.first()
+                  + " to "
+                  + known.last()
+                  + ")")
+          .in(type.getSimpleName());
+    }
+    T message = of(type, version).read(new WireReader(in).refuseUnknownTags());
+    if (in.isReadable()) {
+      throw new DecodeException("trailing bytes: " + in.readableBytes()).in(type.getSimpleName());
+    }
+    return message;
   }
 
   private <T extends Record> Codec<?> build(Class<T> type, int version) {

@@ -62,7 +62,7 @@ final class InterpretedMessageCodec<T extends Record> implements Codec<T> {
       int size = in.readTagSize();
       FieldSchema field = schema.tagged(tag);
       if (field == null) {
-        in.skip(size);
+        in.skipUnknownTag(tag, size);
         continue;
       }
       int end = in.position() + size;

@@ -38,6 +38,7 @@ public final class WireReader {
   private int elementsLeft = MAX_ELEMENTS;
   private int entries;
   private int copiedBytes;
+  private boolean refusesUnknownTags;
 
   /**
    * Creates a reader that starts at the buffer's reader index. The caller still owns the buffer.
@@ -227,6 +228,19 @@ public final class WireReader {
   public void skip(int bytes) {
     requireReadable(bytes);
     in.skipBytes(bytes);
+  }
+
+  /** Makes an unknown tagged field an error. Only the interpreted codec observes this. */
+  WireReader refuseUnknownTags() {
+    refusesUnknownTags = true;
+    return this;
+  }
+
+  void skipUnknownTag(int tag, int size) {
+    if (refusesUnknownTags) {
+      throw new DecodeException("unknown tagged field: " + Integer.toUnsignedString(tag));
+    }
+    skip(size);
   }
 
   private int readCompactLength() {

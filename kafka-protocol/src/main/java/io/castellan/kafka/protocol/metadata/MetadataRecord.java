@@ -1,0 +1,31 @@
+package io.castellan.kafka.protocol.metadata;
+
+/** A record of the KRaft metadata log. {@link VersionedRecord} serializes it. */
+public sealed interface MetadataRecord
+    permits AbortTransactionRecord,
+        AccessControlEntryRecord,
+        BeginTransactionRecord,
+        BrokerRegistrationChangeRecord,
+        ClearElrRecord,
+        ClientQuotaRecord,
+        ConfigRecord,
+        DelegationTokenRecord,
+        EndTransactionRecord,
+        FeatureLevelRecord,
+        FenceBrokerRecord,
+        NoOpRecord,
+        PartitionChangeRecord,
+        PartitionRecord,
+        ProducerIdsRecord,
+        RegisterBrokerRecord,
+        RegisterControllerRecord,
+        RemoveAccessControlEntryRecord,
+        RemoveDelegationTokenRecord,
+        RemoveTopicRecord,
+        RemoveUserScramCredentialRecord,
+        TopicRecord,
+        UnfenceBrokerRecord,
+        UnregisterBrokerRecord,
+        UnregisterControllerRecord,
+        UserScramCredentialRecord,
+        ZkMigrationStateRecord {}

@@ -1,0 +1,12 @@
+package io.castellan.kafka.protocol.metadata;
+
+import io.castellan.kafka.protocol.schema.Versions;
+
+/**
+ * Deletes a user's credential for one SCRAM mechanism.
+ *
+ * @param mechanism 1 for SCRAM-SHA-256 and 2 for SCRAM-SHA-512
+ */
+@Versions(last = 0, flexibleSince = 0)
+public record RemoveUserScramCredentialRecord(String name, byte mechanism)
+    implements MetadataRecord {}
