@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.kafka.admin.CostLimitedRegex;
 import io.castellan.server.kafka.group.consumer.TopicRegexResolver;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.regex.CostLimitedRegex;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;

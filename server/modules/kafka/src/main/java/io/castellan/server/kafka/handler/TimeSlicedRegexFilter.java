@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.handler;
 
-import io.castellan.server.kafka.admin.CostLimitedRegex;
+import io.castellan.server.regex.CostLimitedRegex;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;

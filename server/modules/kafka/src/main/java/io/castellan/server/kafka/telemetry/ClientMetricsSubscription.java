@@ -2,7 +2,7 @@ package io.castellan.server.kafka.telemetry;
 
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.Settings;
-import io.castellan.server.kafka.admin.CostLimitedRegex;
+import io.castellan.server.regex.CostLimitedRegex;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

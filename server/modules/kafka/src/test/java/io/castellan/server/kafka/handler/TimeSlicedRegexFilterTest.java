@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.admin.CostLimitedRegex;
+import io.castellan.server.regex.CostLimitedRegex;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;

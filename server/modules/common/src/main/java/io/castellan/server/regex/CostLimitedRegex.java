@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.admin;
+package io.castellan.server.regex;
 
 import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
@@ -58,8 +58,18 @@ public final class CostLimitedRegex {
 
   /** Returns whether the expression matches the whole text. */
   public boolean matches(String text) {
+    return run(text, true);
+  }
+
+  /** Returns whether the expression matches a part of the text. */
+  public boolean find(CharSequence text) {
+    return run(text, false);
+  }
+
+  private boolean run(CharSequence text, boolean whole) {
     try {
-      return !stackOverflowed && pattern.matches(text);
+      return !stackOverflowed
+          && (whole ? pattern.matches(text.toString()) : pattern.matcher(text).find());
     } catch (StackOverflowError e) {
       // The StackOverflowError is safe to catch, because the regex matcher's state is not reused
       // afterwards.
