@@ -73,6 +73,10 @@ public enum ApacheCliTool {
   /** The tool behind kafka-consumer-perf-test.sh. */
   CONSUMER_PERF(
       "kafka.tools.ConsumerPerformance", 3, 6, "org.apache.kafka.tools.ConsumerPerformance"),
+  /** The tool behind kafka-storage.sh. */
+  STORAGE("kafka.tools.StorageTool"),
+  /** The tool behind kafka-metadata-quorum.sh, since Kafka 3.4. */
+  METADATA_QUORUM("org.apache.kafka.tools.MetadataQuorumCommand"),
   /** The tool behind kafka-dump-log.sh. */
   DUMP_LOG("kafka.tools.DumpLogSegments", 4, 0, "org.apache.kafka.tools.DumpLogSegments");
 

@@ -35,6 +35,8 @@ public enum ApacheRelease {
   KAFKA_2_7_2("kafka", "2.7.2"),
   KAFKA_3_4_1("kafka", "3.4.1"),
   KAFKA_3_9_2("kafka", "3.9.2"),
+  /** Kafka 4.0.1, without the tools that are not in the server's jars. */
+  KAFKA_4_0_1("kafka", "4.0.1"),
   /**
    * Kafka 4.4.0, the latest release of the clients and the broker. Its command-line tools were not
    * published, so those of 4.3.1 are used.

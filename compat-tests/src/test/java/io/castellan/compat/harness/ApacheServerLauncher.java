@@ -97,18 +97,22 @@ public final class ApacheServerLauncher {
       String zooKeeperConnect,
       List<String> lines,
       List<String> jvmOptions) {
+    Path properties = serverProperties(directory, port, zooKeeperConnect, lines);
+    return kafka(release, properties, ReadinessProbe.kafka(port), jvmOptions);
+  }
+
+  /** Starts a Kafka server in the directory of an existing server.properties. */
+  static ServerProcess kafka(
+      ApacheRelease release, Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     List<String> flags = new ArrayList<>(jvmOptions);
     flags.addAll(release.jvmFlags("WARN"));
     return ServerProcess.start(
         release.id(),
         JavaCommandBuilder.command(
-            flags,
-            release.classPath(),
-            "kafka.Kafka",
-            List.of(serverProperties(directory, port, zooKeeperConnect, lines).toString())),
-        directory,
+            flags, release.classPath(), "kafka.Kafka", List.of(properties.toString())),
+        properties.resolveSibling(""),
         Map.of(),
-        ReadinessProbe.kafka(port),
+        ready,
         START_TIMEOUT);
   }
 
@@ -164,16 +168,7 @@ public final class ApacheServerLauncher {
     if (!Files.exists(directory.resolve("logs"))) {
       format(release, directory, properties);
     }
-    List<String> flags = new ArrayList<>(jvmOptions);
-    flags.addAll(release.jvmFlags("WARN"));
-    return ServerProcess.start(
-        release.id(),
-        JavaCommandBuilder.command(
-            flags, release.classPath(), "kafka.Kafka", List.of(properties.toString())),
-        directory,
-        Map.of(),
-        ReadinessProbe.kafka(port),
-        START_TIMEOUT);
+    return kafka(release, properties, ReadinessProbe.kafka(port), jvmOptions);
   }
 
   /**

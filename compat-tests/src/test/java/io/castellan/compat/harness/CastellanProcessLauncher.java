@@ -111,6 +111,16 @@ public final class CastellanProcessLauncher {
         writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
   }
 
+  /** Starts a KRaft node in the directory of an existing server.properties. */
+  static ServerProcess kraft(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
+    return start(
+        properties.resolveSibling(""),
+        ready,
+        jvmOptions,
+        "--server-properties",
+        properties.toString());
+  }
+
   /** Starts both servers from the zoo.cfg and server.properties that a directory already has. */
   public static ServerProcess withConfigFiles(Path directory, ReadinessProbe ready) {
     return start(

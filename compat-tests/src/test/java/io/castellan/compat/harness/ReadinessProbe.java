@@ -55,6 +55,15 @@ public interface ReadinessProbe {
     };
   }
 
+  /** Returns a probe that succeeds when a KRaft controller responds to ApiVersions v0. */
+  static ReadinessProbe controller(int port) {
+    return () -> {
+      try (Socket socket = connect(port)) {
+        return call(socket, (short) 18, (short) 0, new byte[0]).readShort() == 0;
+      }
+    };
+  }
+
   /** Returns a probe that succeeds when an HTTP GET returns status 200. */
   static ReadinessProbe http(int port, String path) {
     return () -> {

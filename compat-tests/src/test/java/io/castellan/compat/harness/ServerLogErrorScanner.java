@@ -11,8 +11,12 @@ import java.util.stream.Stream;
  * @param allowed patterns for the errors that the test causes on purpose
  */
 public record ServerLogErrorScanner(List<Pattern> allowed) {
+  /** Castellan's lines start with a date and a time, and Apache's with both in one word. */
   private static final Pattern ERROR_LINE =
-      Pattern.compile("^\\S+ \\S+ ERROR |LEAK:|^Exception in thread ");
+      Pattern.compile("^\\S+ (\\S+ )?(ERROR|FATAL) |LEAK:|^Exception in thread ");
+
+  /** The end of a line, unless the next line names the exception that was logged with it. */
+  private static final Pattern ENTRY_END = Pattern.compile("\n(?![a-z]+\\.[\\w.$]+Exception\\b)");
 
   public static ServerLogErrorScanner of(String... allowed) {
     return new ServerLogErrorScanner(Stream.of(allowed).map(Pattern::compile).toList());
@@ -30,8 +34,8 @@ public record ServerLogErrorScanner(List<Pattern> allowed) {
    */
   public void check(String server, String output) {
     List<String> found =
-        output
-            .lines()
+        ENTRY_END
+            .splitAsStream(output)
             .filter(line -> ERROR_LINE.matcher(line).find())
             .filter(line -> allowed.stream().noneMatch(pattern -> pattern.matcher(line).find()))
             .limit(5)

@@ -195,10 +195,15 @@ public final class ServerProcess implements AutoCloseable {
               + ServerLogFileTailReader.of(log, 60));
     }
     removeShutdownHook();
+    checkLog();
+    return Duration.ofNanos(System.nanoTime() - startNanos);
+  }
+
+  /** Throws if the check of the log is enabled and finds an unexpected error. */
+  void checkLog() {
     if (logErrorCheck != null) {
       logErrorCheck.check(name, output());
     }
-    return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
   /**

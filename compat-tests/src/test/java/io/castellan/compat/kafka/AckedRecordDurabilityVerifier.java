@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
@@ -35,6 +36,7 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private final List<Thread> writers = new ArrayList<>();
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicReference<Exception> failure = new AtomicReference<>();
+  private volatile Duration pause = Duration.ZERO;
 
   /** Creates the verifier and starts producing records without keys to the topic. */
   AckedRecordDurabilityVerifier(String bootstrap, String topic, int partitions) {
@@ -88,11 +90,17 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
           // flush often, so that the records are spread over many small requests and an injected
           // fault is likely to hit between two of them
           producer.flush();
+          LockSupport.parkNanos(pause.toNanos());
         }
       }
     } catch (RuntimeException e) {
       failure.compareAndSet(null, e);
     }
+  }
+
+  /** Pauses after each flush from now on, to leave CPU time to servers that are starting. */
+  void throttle(Duration pause) {
+    this.pause = pause;
   }
 
   /** Returns the number of records acknowledged so far. */

@@ -6,10 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Compares the log files of a partition's replicas in their brokers' directories. */
 final class ReplicaLogAssertions {
@@ -28,6 +32,29 @@ final class ReplicaLogAssertions {
     assertTrue(first.length > 0, partition + " is empty");
     for (Path other : brokers) {
       assertArrayEquals(first, concatenatedSegments(other, partition), partition + " in " + other);
+    }
+  }
+
+  /**
+   * Asserts that the replicas of a partition that was still being written have the same batches
+   * below an offset, byte for byte.
+   */
+  static void assertIdenticalBelow(List<Path> nodes, String partition, long offset) {
+    ByteBuffer first = ByteBuffer.wrap(concatenatedSegments(nodes.get(0), partition));
+    int size = 0;
+    long end = 0;
+    for (RecordBatch batch : MemoryRecords.readableRecords(first).batches()) {
+      if (batch.baseOffset() < offset) {
+        size += batch.sizeInBytes();
+        end = batch.nextOffset();
+      }
+    }
+    assertTrue(end >= offset, partition + " ends at " + end + ", before " + offset);
+    for (Path other : nodes) {
+      assertArrayEquals(
+          Arrays.copyOf(first.array(), size),
+          Arrays.copyOf(concatenatedSegments(other, partition), size),
+          partition + " in " + other);
     }
   }
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.ConcurrentSkipListSet;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -35,6 +36,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
   private final Thread writer = new Thread(this::write, "transactions");
   private volatile boolean stopping;
   private volatile boolean closed;
+  private volatile Duration pause = Duration.ZERO;
   private volatile String lastError = "none";
 
   /** The number of the next transaction. Used only by the writer thread. */
@@ -65,6 +67,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
         producer.initTransactions();
         while (!isDone()) {
           runTransaction(producer, number++);
+          LockSupport.parkNanos(pause.toNanos());
         }
       } catch (KafkaException | IllegalStateException e) {
         lastError = e.toString();
@@ -95,6 +98,11 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
     commitRequested.add(value);
     producer.commitTransaction();
     committed.add(value);
+  }
+
+  /** Pauses after each transaction from now on, to leave CPU time to servers that are starting. */
+  void throttle(Duration pause) {
+    this.pause = pause;
   }
 
   /** Waits until a transaction that starts after this call has been committed. */

@@ -1,0 +1,40 @@
+package io.castellan.compat.harness;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.RequestHeader;
+import org.apache.kafka.common.requests.RequestUtils;
+
+/** Sends single requests to a plaintext listener, encoded and decoded by Apache's classes. */
+public final class KafkaRequests {
+  private KafkaRequests() {}
+
+  /** Sends a request on a new connection to 127.0.0.1, and returns the body of the response. */
+  public static <R extends ApiMessage> R send(
+      int port, ApiMessage request, int version, Class<R> responseType, Duration timeout)
+      throws IOException {
+    RequestHeader header =
+        new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "tests", 1);
+    ByteBuffer frame =
+        RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
+      socket.setSoTimeout((int) timeout.toMillis());
+      int size = frame.remaining();
+      socket
+          .getOutputStream()
+          .write(ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(frame).array());
+      DataInputStream in = new DataInputStream(socket.getInputStream());
+      byte[] response = new byte[in.readInt()];
+      in.readFully(response);
+      return responseType.cast(
+          AbstractResponse.parseResponse(ByteBuffer.wrap(response), header).data());
+    }
+  }
+}

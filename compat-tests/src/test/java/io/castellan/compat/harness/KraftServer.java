@@ -1,0 +1,61 @@
+package io.castellan.compat.harness;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** The program that runs or formats a node of a {@link KraftCluster}. */
+public enum KraftServer {
+  APACHE_3_9(ApacheRelease.KAFKA_3_9_2),
+  APACHE_4_0(ApacheRelease.KAFKA_4_0_1),
+  APACHE_4_4(ApacheRelease.KAFKA_4_4_0),
+  CASTELLAN(null);
+
+  private final @Nullable ApacheRelease release;
+
+  KraftServer(@Nullable ApacheRelease release) {
+    this.release = release;
+  }
+
+  /** Starts the server in the directory of its server.properties. */
+  ServerProcess start(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
+    ApacheRelease apache = apacheRelease();
+    return apache == null
+        ? CastellanProcessLauncher.kraft(properties, ready, jvmOptions)
+        : ApacheServerLauncher.kafka(apache, properties, ready, jvmOptions);
+  }
+
+  /** Runs {@code kafka-storage.sh} once for each list of arguments. Every run must succeed. */
+  void storage(List<List<String>> runs) {
+    ApacheRelease apache = apacheRelease();
+    if (apache == null) {
+      for (List<String> arguments : runs) {
+        requireSuccess(
+            CastellanProcessLauncher.tool(
+                Stream.concat(Stream.of("storage"), arguments.stream()).toArray(String[]::new)));
+      }
+      return;
+    }
+    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(apache).withSharedClassLoader()) {
+      for (List<String> arguments : runs) {
+        requireSuccess(tools.run(ApacheCliTool.STORAGE, arguments.toArray(String[]::new)));
+      }
+    }
+  }
+
+  /**
+   * Returns null for Castellan, unless {@code castellan.subject=stock} puts Apache in its place.
+   */
+  private @Nullable ApacheRelease apacheRelease() {
+    return release == null && CastellanProcessLauncher.USE_APACHE
+        ? ApacheRelease.KAFKA_4_4_0
+        : release;
+  }
+
+  private void requireSuccess(CliToolResult run) {
+    if (run.exitCode() != 0) {
+      throw new IllegalStateException("kafka-storage.sh of " + this + " failed: " + run);
+    }
+  }
+}
