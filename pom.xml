@@ -50,6 +50,7 @@
     <wire.version>7.2.2</wire.version>
     <okio.version>3.18.2</okio.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
+    <cel.version>0.15.0</cel.version>
     <jose4j.version>0.9.7</jose4j.version>
     <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
@@ -289,6 +290,52 @@
         <groupId>com.networknt</groupId>
         <artifactId>json-schema-validator</artifactId>
         <version>${json-schema-validator.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <!-- CEL, the language of the console's record filters. It is maintained by Google, and loads with the first expression.
+           Guava, protobuf-java and RE2/J are declared above. ANTLR and ThreeTen-Extra serve a parser and a function that are not used. -->
+      <dependency>
+        <groupId>dev.cel</groupId>
+        <artifactId>common</artifactId>
+        <version>${cel.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.cel</groupId>
+        <artifactId>compiler</artifactId>
+        <version>${cel.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.cel</groupId>
+        <artifactId>runtime</artifactId>
+        <version>${cel.version}</version>
+        <exclusions>
+          <exclusion>
+            <groupId>*</groupId>
+            <artifactId>*</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>dev.cel</groupId>
+        <artifactId>protobuf</artifactId>
+        <version>${cel.version}</version>
         <exclusions>
           <exclusion>
             <groupId>*</groupId>

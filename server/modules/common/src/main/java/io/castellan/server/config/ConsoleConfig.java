@@ -46,6 +46,9 @@ public record ConsoleConfig(
   /** The key that names a remote management API for the AMQP section. */
   public static final String AMQP_URL = PREFIX + "amqp.url";
 
+  /** The key that names a schema registry in another process. */
+  public static final String REGISTRY_URL = PREFIX + "schema.registry.url";
+
   static final String ALLOW_ANONYMOUS = PREFIX + "allow.anonymous";
   static final String COMMAND_CONFIG = PREFIX + "command.config";
 
@@ -221,6 +224,10 @@ public record ConsoleConfig(
       throw new ConfigException(
           AMQP_URL + ": remove the credentials and the query. Each user logs in to the console");
     }
+    HttpUrl registry = config.registryUrl();
+    if (registry != null && registry.target().contains("?")) {
+      throw new ConfigException(REGISTRY_URL + ": remove the query");
+    }
     for (String source : config.kafkaSourceAddresses()) {
       if (!NetUtil.isValidIpV4Address(source) && !NetUtil.isValidIpV6Address(source)) {
         throw new ConfigException(
@@ -353,8 +360,22 @@ public record ConsoleConfig(
 
   /** Returns the address of a remote RabbitMQ or Castellan management API, or null. */
   public @Nullable HttpUrl amqpUrl() {
-    String text = settings.getString(AMQP_URL);
-    if (text == null || text.isEmpty()) {
+    return url(AMQP_URL, "http://rabbit:15672");
+  }
+
+  /** Returns the address of a schema registry in another process, or null. */
+  public @Nullable HttpUrl registryUrl() {
+    return url(REGISTRY_URL, "http://registry:8081");
+  }
+
+  /** Returns whether the registry at {@link #registryUrl} may see the users' Kafka credentials. */
+  public boolean forwardsLoginToRegistry() {
+    return settings.getBoolean(PREFIX + "schema.registry.forward.login");
+  }
+
+  private @Nullable HttpUrl url(String key, String example) {
+    String text = settings.originals().getOrDefault(key, "").strip();
+    if (text.isEmpty()) {
       return null;
     }
     HttpUrl url;
@@ -365,7 +386,7 @@ public record ConsoleConfig(
     }
     if (url == null) {
       // The value is not quoted, because it may contain a password.
-      throw new ConfigException(AMQP_URL + " must be a URL such as http://rabbit:15672");
+      throw new ConfigException(key + " must be a URL such as " + example);
     }
     return url;
   }

@@ -86,6 +86,15 @@ public final class ConsoleOptions {
   }
 
   @Option(
+      names = "--schema-registry",
+      order = 3,
+      paramLabel = "URL",
+      description = "The schema registry that decodes records, such as http://registry:8081")
+  void setSchemaRegistry(String url) {
+    entries.put(ConsoleConfig.REGISTRY_URL, url);
+  }
+
+  @Option(
       names = "--listener",
       order = 4,
       paramLabel = "HOST:PORT",

@@ -9,6 +9,7 @@ import io.castellan.server.http.HttpApi;
 import io.castellan.server.net.NettyTransport;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The config and transport with which parts of the web console open their own connections to the
@@ -40,6 +41,12 @@ public record ClusterConnectionConfig(
     return url == null
         ? Objects.requireNonNull(servers.managementApi())
         : new RemoteManagementApi(url);
+  }
+
+  /** Returns the address of the cluster's schema registry, or null if it has none. */
+  public @Nullable HttpUrl registryUrl() {
+    HttpUrl url = config.registryUrl();
+    return url == null ? servers.schemaRegistry() : url;
   }
 
   /** Returns a factory for clients of the console's Kafka cluster. */

@@ -1,6 +1,7 @@
 package io.castellan.server.console.common;
 
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.HttpUrl;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.metrics.ServerMetricsReader;
@@ -73,6 +74,11 @@ public interface LocalServerStatusProvider {
 
   /** Returns the management API of the local AMQP server, or null if this node has none. */
   default @Nullable HttpApi managementApi() {
+    return null;
+  }
+
+  /** Returns the address of this node's schema registry, or null if it has none. */
+  default @Nullable HttpUrl schemaRegistry() {
     return null;
   }
 

@@ -6,6 +6,7 @@ import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.UserSession.AcceptedLogin;
+import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -187,6 +188,10 @@ public final class Authenticator implements AutoCloseable {
         String user = isToken ? JwtUserNameReader.of(credentials.secret()) : credentials.user();
         log.info("Console login succeeded user={} mechanism={} client={}", user, mechanism, client);
         UserSession session = new UserSession(user, kafka, true, newSecret());
+        session.setAuthorization(
+            isToken
+                ? "Bearer " + credentials.secret()
+                : BlockingHttpClient.basic(user + ":" + credentials.secret()));
         Set<String> names =
             isToken ? JwtUserNameReader.possibleNames(credentials.secret()) : Set.of(user);
         session.setLastLogin(new AcceptedLogin(mechanism, names, clock.monotonicMs()));

@@ -16,12 +16,13 @@ public final class QueryRoute<I extends Record, O extends Record> extends Route<
   private boolean inApi = true;
 
   QueryRoute(
+      String method,
       String path,
       String summary,
       Class<I> inputType,
       Class<O> outputType,
       RouteHandler<I, O> handler) {
-    super("GET", path, summary, inputType);
+    super(method, path, summary, inputType);
     this.outputType = outputType;
     this.handler = handler;
   }

@@ -159,7 +159,11 @@ public final class RequestDispatcher {
       UserSession session,
       QueryRoute<I, O> route,
       Map<String, List<String>> fields) {
-    I input = HttpParameterBinder.bind(route.inputType(), fields, "");
+    if (!request.isRead()) {
+      RequestOriginCheck.checkAction(request, session.csrfToken());
+    }
+    I input =
+        HttpParameterBinder.bind(route.inputType(), fields, request.isRead() ? "" : request.json());
     O model = session.handle(request, route.handler(), input);
     if (model instanceof FileDownloadResponse file) {
       return WebResponse.download(file);

@@ -27,7 +27,20 @@ public final class RouteTable {
       Class<I> inputType,
       Class<O> outputType,
       RouteHandler<I, O> handler) {
-    QueryRoute<I, O> route = new QueryRoute<>(path, summary, inputType, outputType, handler);
+    QueryRoute<I, O> route = new QueryRoute<>("GET", path, summary, inputType, outputType, handler);
+    routes.add(route);
+    return route;
+  }
+
+  /** Adds a route that changes nothing, but takes POST because its input does not fit in a URL. */
+  public <I extends Record, O extends Record> QueryRoute<I, O> postQuery(
+      String path,
+      String summary,
+      Class<I> inputType,
+      Class<O> outputType,
+      RouteHandler<I, O> handler) {
+    QueryRoute<I, O> route =
+        new QueryRoute<>("POST", path, summary, inputType, outputType, handler);
     routes.add(route);
     return route;
   }

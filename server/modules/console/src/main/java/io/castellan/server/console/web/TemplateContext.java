@@ -54,6 +54,11 @@ public final class TemplateContext {
     return config.kafka() != null;
   }
 
+  /** Returns whether the console knows a schema registry. */
+  public boolean hasRegistry() {
+    return cluster.registryUrl() != null;
+  }
+
   /** Returns whether the console knows a ZooKeeper address. */
   public boolean hasZooKeeper() {
     return config.zooKeeper() != null;

@@ -50,6 +50,7 @@ public final class UserSession {
     private final Closer resources = new Closer();
     private boolean closed;
     private volatile @Nullable AmqpLogin amqpLogin;
+    private volatile @Nullable String authorization;
   }
 
   /**
@@ -100,6 +101,18 @@ public final class UserSession {
   /** Returns the name of the user who logged in, or null if there is no login. */
   public @Nullable String user() {
     return user;
+  }
+
+  /**
+   * Returns the user's Kafka credentials as an Authorization header, or null without a login. Only
+   * a server that checks them with this cluster's brokers may receive them.
+   */
+  public @Nullable String authorization() {
+    return attachments.authorization;
+  }
+
+  void setAuthorization(String header) {
+    attachments.authorization = header;
   }
 
   /** Returns whether the console shows a Kafka cluster, and not only ZooKeeper. */
