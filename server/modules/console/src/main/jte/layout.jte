@@ -26,6 +26,7 @@
       @if(page.hasKafka())
         @template.components.navLink(page = page, section = "topics", label = "Topics")
         @template.components.navLink(page = page, section = "groups", label = "Groups")
+        @if(page.hasRegistry())@template.components.navLink(page = page, section = "schemas", label = "Schemas")@endif
         @template.components.navLink(page = page, section = "brokers", label = "Brokers")
         @template.components.navLink(page = page, section = "access", label = "Access control")
       @endif

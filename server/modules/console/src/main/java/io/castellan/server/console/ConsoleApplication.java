@@ -11,6 +11,7 @@ import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.HistoryRoutes;
 import io.castellan.server.console.messages.MessageRoutes;
 import io.castellan.server.console.overview.OverviewRoutes;
+import io.castellan.server.console.schemas.SchemaRoutes;
 import io.castellan.server.console.topics.TopicRoutes;
 import io.castellan.server.console.web.Authenticator;
 import io.castellan.server.console.web.Mount;
@@ -86,6 +87,7 @@ final class ConsoleApplication implements AutoCloseable {
         routes -> HistoryRoutes.addTo(routes, history),
         TopicRoutes::addTo,
         routes -> MessageRoutes.addTo(routes, cluster),
+        routes -> SchemaRoutes.addTo(routes, cluster),
         routes -> GroupRoutes.addTo(routes, cluster),
         routes -> BrokerRoutes.addTo(routes, cluster),
         routes -> ZooKeeperRoutes.addTo(routes, cluster),

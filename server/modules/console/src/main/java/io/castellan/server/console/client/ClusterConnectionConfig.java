@@ -9,7 +9,6 @@ import io.castellan.server.http.HttpApi;
 import io.castellan.server.net.NettyTransport;
 import java.util.List;
 import java.util.Objects;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The config and transport with which parts of the web console open their own connections to the
@@ -43,10 +42,9 @@ public record ClusterConnectionConfig(
         : new RemoteManagementApi(url);
   }
 
-  /** Returns the address of the cluster's schema registry, or null if it has none. */
-  public @Nullable HttpUrl registryUrl() {
-    HttpUrl url = config.registryUrl();
-    return url == null ? servers.schemaRegistry() : url;
+  /** Returns whether the console knows a schema registry. */
+  public boolean hasRegistry() {
+    return config.registryUrl() != null || servers.schemaRegistry() != null;
   }
 
   /** Returns a factory for clients of the console's Kafka cluster. */

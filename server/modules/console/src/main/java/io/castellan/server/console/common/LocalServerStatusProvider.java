@@ -1,7 +1,6 @@
 package io.castellan.server.console.common;
 
 import io.castellan.server.config.HostPort;
-import io.castellan.server.config.HttpUrl;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.metrics.ServerMetricsReader;
@@ -77,8 +76,8 @@ public interface LocalServerStatusProvider {
     return null;
   }
 
-  /** Returns the address of this node's schema registry, or null if it has none. */
-  default @Nullable HttpUrl schemaRegistry() {
+  /** Returns the API of this node's schema registry, or null if it has none. */
+  default @Nullable HttpApi schemaRegistry() {
     return null;
   }
 

@@ -56,7 +56,7 @@ public final class TemplateContext {
 
   /** Returns whether the console knows a schema registry. */
   public boolean hasRegistry() {
-    return cluster.registryUrl() != null;
+    return cluster.hasRegistry();
   }
 
   /** Returns whether the console knows a ZooKeeper address. */

@@ -111,6 +111,11 @@ public final class UserSession {
     return attachments.authorization;
   }
 
+  /** Returns the address of the current request's browser, or null if a proxy hides it. */
+  public @Nullable String clientAddress() {
+    return Objects.requireNonNull(request).clientAddress();
+  }
+
   void setAuthorization(String header) {
     attachments.authorization = header;
   }

@@ -1,0 +1,253 @@
+package io.castellan.server.console.schemas;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.console.web.ApiJson;
+import io.castellan.server.http.HttpApi;
+import io.castellan.server.schemas.InvalidSchemaException;
+import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.schemas.SchemaLimits;
+import io.castellan.server.schemas.SchemaReference;
+import io.castellan.server.schemas.SchemaText;
+import io.castellan.server.schemas.SchemaType;
+import io.castellan.server.schemas.parser.SchemaParser;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Calls Confluent's schema registry API as one user, for one console request. The methods block,
+ * and fail with a {@link ConsoleException} that has the registry's reason.
+ */
+public final class RegistryClient {
+  /** The time after which a console request makes no further call. */
+  private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  private static final ObjectMapper JSON =
+      new ObjectMapper(
+          JsonFactory.builder()
+              .streamReadConstraints(StreamReadConstraints.builder().maxTokenCount(500_000).build())
+              .build());
+
+  private final Transport transport;
+  private final SchemaCache cache;
+  private final String identity;
+  private long spentNanos;
+  private long receivedChars;
+
+  /** Sends a POST request, or a GET request if the body is null. */
+  interface Transport {
+    HttpApi.Response send(String path, @Nullable String body);
+  }
+
+  /** One version of a subject. */
+  public record Version(String subject, int version, int id, SchemaText schema) {}
+
+  /** A subject's version that has a given schema. */
+  public record Usage(String subject, int version) {}
+
+  /** The registry's verdict on a proposed schema. */
+  record Verdict(boolean compatible, List<String> messages) {}
+
+  /**
+   * Creates a client.
+   *
+   * @param identity the address and the credentials that the transport presents; secret
+   */
+  RegistryClient(Transport transport, SchemaCache cache, String identity) {
+    this.transport = transport;
+    this.cache = cache;
+    this.identity = identity;
+  }
+
+  List<String> subjects() {
+    return call("/subjects", null).valueStream().map(JsonNode::asText).sorted().toList();
+  }
+
+  List<Integer> versions(String subject) {
+    return call(path("subjects", subject, "versions"), null)
+        .valueStream()
+        .map(JsonNode::asInt)
+        .sorted()
+        .toList();
+  }
+
+  /** Returns a version of a subject, or the latest if the number is null. */
+  public Version version(String subject, @Nullable Integer number) {
+    JsonNode found =
+        call(path("subjects", subject, "versions", number == null ? "latest" : number), null);
+    return new Version(
+        subject, found.path("version").asInt(), found.path("id").asInt(), schemaText(found));
+  }
+
+  String compatibilityLevel(String subject) {
+    JsonNode config = find(path("config", subject) + "?defaultToGlobal=true", null);
+    return (config == null ? call("/config", null) : config).path("compatibilityLevel").asText();
+  }
+
+  SchemaText text(int id) {
+    return schemaText(call(path("schemas", "ids", id), null));
+  }
+
+  List<Usage> usages(int id) {
+    return call(path("schemas", "ids", id, "versions"), null)
+        .valueStream()
+        .map(usage -> new Usage(usage.path("subject").asText(), usage.path("version").asInt()))
+        .toList();
+  }
+
+  /** Asks whether a schema could be the subject's next version, without registering it. */
+  Verdict check(String subject, SchemaText schema) {
+    String body =
+        ApiJson.write(
+            Map.of(
+                "schema",
+                schema.text(),
+                "schemaType",
+                schema.type(),
+                "references",
+                schema.references()));
+    String path = "/compatibility" + path("subjects", subject, "versions");
+    JsonNode verdict = find(path + "?verbose=true", body);
+    if (verdict == null) { // Karapace and older registries only check against one version.
+      verdict = call(path + "/latest?verbose=true", body);
+    }
+    return new Verdict(
+        verdict.path("is_compatible").asBoolean(),
+        verdict.path("messages").valueStream().map(JsonNode::asText).toList());
+  }
+
+  public ParsedSchema schema(int id) {
+    return cached("/schemas/ids/" + id);
+  }
+
+  public ParsedSchema schema(UUID guid) {
+    return cached("/schemas/guids/" + guid);
+  }
+
+  private ParsedSchema cached(String path) {
+    var key = new SchemaCache.Key(identity, path);
+    ParsedSchema schema = cache.get(key);
+    if (schema == null) {
+      long charsBefore = receivedChars;
+      schema = parse(schemaText(call(path, null)));
+      cache.put(key, schema, receivedChars - charsBefore);
+    }
+    return schema;
+  }
+
+  /** Parses a schema, and fetches those that it references. */
+  ParsedSchema parse(SchemaText schema) {
+    try {
+      return SchemaParser.parse(
+          schema,
+          (subject, version) -> {
+            JsonNode found =
+                find(path("subjects", subject, "versions", version) + "?deleted=true", null);
+            return found == null ? null : schemaText(found);
+          });
+    } catch (InvalidSchemaException e) {
+      throw new ConsoleException(422, sentence("The schema is not valid: " + e.getMessage()));
+    }
+  }
+
+  /** Returns a schema over several lines, or as the registry has it if it cannot be parsed. */
+  public String pretty(SchemaText schema) {
+    try {
+      return parse(schema).pretty();
+    } catch (ConsoleException e) {
+      return schema.text();
+    }
+  }
+
+  private static SchemaText schemaText(JsonNode found) {
+    String type = found.path("schemaType").asText("AVRO");
+    if (!found.path("schema").isTextual()
+        || Stream.of(SchemaType.values()).noneMatch(known -> known.name().equals(type))) {
+      throw new ConsoleException(
+          502, "The schema registry's response has no Avro, Protobuf or JSON schema.");
+    }
+    return new SchemaText(
+        SchemaType.valueOf(type),
+        found.path("schema").asText(),
+        found
+            .path("references")
+            .valueStream()
+            .map(
+                r ->
+                    new SchemaReference(
+                        r.path("name").asText(),
+                        r.path("subject").asText(),
+                        r.path("version").asInt()))
+            .toList());
+  }
+
+  private static String path(Object... segments) {
+    // A proxy would resolve these, and so reach another path with the console's credentials.
+    if (Stream.of(segments).anyMatch(List.of("", ".", "..")::contains)) {
+      throw ConsoleException.badRequest("A subject named \".\" or \"..\" cannot be addressed.");
+    }
+    return UrlBuilder.path(segments);
+  }
+
+  private @Nullable JsonNode find(String path, @Nullable String body) {
+    try {
+      return call(path, body);
+    } catch (ConsoleException e) {
+      if (e.status() != 404) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  private JsonNode call(String path, @Nullable String body) {
+    if (spentNanos > MAX_NANOS) {
+      throw ConsoleException.unavailable("The schema registry took too long for this page.");
+    }
+    long startNanos = System.nanoTime();
+    HttpApi.Response response = transport.send(path, body);
+    spentNanos += System.nanoTime() - startNanos;
+    String text = response.body();
+    receivedChars += text.length();
+    JsonNode json;
+    try {
+      json = JSON.readTree(text);
+    } catch (JsonProcessingException e) {
+      json = MissingNode.getInstance();
+    }
+    if (response.status() / 100 != 2) {
+      throw failure(
+          response.status(), json.path("message").asText("HTTP status " + response.status()));
+    }
+    if (!json.isContainerNode()) {
+      throw new ConsoleException(
+          502, "The schema registry's response is not JSON, or is too large.");
+    }
+    return json;
+  }
+
+  private static ConsoleException failure(int status, String message) {
+    String reason = sentence(SchemaLimits.abbreviate(message));
+    return switch (status) {
+      // A 401 of the console's own would end the user's session.
+      case 401, 403 -> ConsoleException.forbidden("The schema registry refused this: " + reason);
+      case 400, 404, 409, 413, 422 ->
+          new ConsoleException(status, "The schema registry says: " + reason);
+      default -> ConsoleException.unavailable("The schema registry failed: " + reason);
+    };
+  }
+
+  private static String sentence(String text) {
+    return text.endsWith(".") ? text : text + ".";
+  }
+}

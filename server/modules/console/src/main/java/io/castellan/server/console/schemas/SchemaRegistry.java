@@ -1,0 +1,81 @@
+package io.castellan.server.console.schemas;
+
+import io.castellan.server.config.HttpUrl;
+import io.castellan.server.console.client.ClusterConnectionConfig;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.UserSession;
+import io.castellan.server.http.HttpApi;
+import java.io.IOException;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/** What the requests to one cluster's schema registry share. Thread-safe. */
+public final class SchemaRegistry {
+  /**
+   * How long calls fail at once after a slow failure, so that a hung registry holds few workers.
+   */
+  private static final long BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  private static final long SLOW_NANOS =
+      TimeUnit.MILLISECONDS.toNanos(RemoteRegistry.TIMEOUT_MS / 2);
+
+  private final ClusterConnectionConfig cluster;
+  private final SchemaCache cache = new SchemaCache(System::nanoTime);
+  private volatile @Nullable Outage outage;
+
+  private record Outage(ConsoleException failure, long sinceNanos) {}
+
+  public SchemaRegistry(ClusterConnectionConfig cluster) {
+    this.cluster = cluster;
+  }
+
+  public boolean isConfigured() {
+    return cluster.hasRegistry();
+  }
+
+  /** Returns a client for one console request, or fails if there is no registry. */
+  public RegistryClient client(UserSession session) {
+    HttpUrl url = cluster.config().registryUrl();
+    HttpApi api = url == null ? cluster.servers().schemaRegistry() : new RemoteRegistry(url);
+    if (api == null) {
+      throw ConsoleException.notFound(
+          "No schema registry is configured. Set castellan.schema.registry.listener to run one, or"
+              + " castellan.console.schema.registry.url to use another.");
+    }
+    boolean trusted = url == null || cluster.config().forwardsLoginToRegistry();
+    String authorization = Objects.requireNonNullElse(trusted ? session.authorization() : null, "");
+    String address = session.clientAddress();
+    return new RegistryClient(
+        (path, body) ->
+            call(
+                api,
+                new HttpApi.Request(
+                    body == null ? "GET" : "POST",
+                    path,
+                    authorization,
+                    address,
+                    body == null ? "" : body)),
+        cache,
+        address + " " + authorization);
+  }
+
+  private HttpApi.Response call(HttpApi api, HttpApi.Request request) {
+    long startNanos = System.nanoTime();
+    Outage last = outage;
+    if (last != null && startNanos - last.sinceNanos() < BACKOFF_NANOS) {
+      throw last.failure();
+    }
+    try {
+      return api.call(request);
+    } catch (IOException e) {
+      ConsoleException failure =
+          ConsoleException.unavailable(
+              "The schema registry did not respond (" + e.getMessage() + ").");
+      if (System.nanoTime() - startNanos > SLOW_NANOS) {
+        outage = new Outage(failure, System.nanoTime());
+      }
+      throw failure;
+    }
+  }
+}
