@@ -1,5 +1,6 @@
 package io.castellan.server;
 
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.amqpnode.AmqpNode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
@@ -78,7 +79,9 @@ public final class Node implements AutoCloseable {
     this.haltsOnFailure = haltsOnFailure;
     Supplier<@Nullable ZooKeeperServer> zooKeeper = () -> null;
     QuorumService quorum = null;
-    if (config.kraft() != null) {
+    if (config.kraft() != null && config.kraft().raft() != null) {
+      throw new ConfigException("This build cannot run on a KRaft metadata log yet");
+    } else if (config.kraft() != null) {
       quorum = add(new QuorumService(config.kraft(), this::onLaneFailure));
       zooKeeper = quorum::server;
     } else if (config.zooKeeper() != null) {

@@ -68,7 +68,9 @@ class ConfigPropertyDocsTest {
             : "| Key | Default | Effect |\n|---|---|---|\n");
     Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
     for (ConfigKey key : table.keys()) {
-      if (key.effect() != KeyEffect.OBEYED) {
+      if (key.effect() == KeyEffect.KRAFT || key.effect() == KeyEffect.KRAFT_STYLE_ONLY) {
+        row(code(key.name()), defaultOf(key), scopeOf(key), "KRaft mode. " + escape(key.meaning()));
+      } else if (key.effect() != KeyEffect.OBEYED) {
         withoutEffect.computeIfAbsent(key.effect(), e -> new ArrayList<>()).add(code(key.name()));
       } else if (hasScopes) {
         row(code(key.name()), defaultOf(key), scopeOf(key), escape(key.meaning()));

@@ -27,6 +27,8 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
   private static final Set<String> SUPPORTED_CLASSES =
       Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
+  private static final String KRAFT_CLASS = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
   private static Set<String> authorizerKeys() {
     Set<String> keys = new HashSet<>(AuthorizerZkConfig.KEYS.keySet());
     keys.add("super.users");
@@ -44,17 +46,20 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
     if (name.isEmpty()) {
       return null;
     }
-    if (!SUPPORTED_CLASSES.contains(name)) {
+    boolean kraftStyle = ServerPropertiesParser.isKraftStyle(settings);
+    if (!SUPPORTED_CLASSES.contains(name) && !(kraftStyle && name.equals(KRAFT_CLASS))) {
       throw new ConfigException(
           CLASS_KEY
               + ": "
               + name
               + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
-              + " would allow all requests. Use kafka.security.authorizer.AclAuthorizer");
+              + " would allow all requests. Use " + (kraftStyle ? KRAFT_CLASS : "kafka.security.authorizer.AclAuthorizer"));
     }
     // Parse the authorizer's ZooKeeper config now, only to validate it, so that an invalid value is
     // reported before the broker connects.
-    AuthorizerZkConfig.of(settings, ZooKeeperConnect.of(settings));
+    if (!kraftStyle) {
+AuthorizerZkConfig.of(settings, ZooKeeperConnect.of(settings));
+}
     Set<String> superUsers = new TreeSet<>();
     for (String user : settings.originals().getOrDefault("super.users", "").split(";", -1)) {
       if (!user.isBlank()) {

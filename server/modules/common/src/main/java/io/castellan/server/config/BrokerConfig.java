@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
  * @param settings all keys as configured, used for DescribeConfigs and for keys that belong to none
  *     of those groups
  * @param authorizer the authorizer config, or null if all requests are allowed
+ * @param zooKeeper has no servers if {@code kraft} is set
+ * @param kraft null unless the metadata is in a KRaft log. It is therefore also null on a node whose controllers run the embedded ZooKeeper ensemble
  */
 public record BrokerConfig(
     Settings settings,
@@ -35,8 +37,35 @@ public record BrokerConfig(
     TransactionSettings transactions,
     ShareGroupSettings shareGroups,
     ShareStateSettings shareState,
-    ClientSettings clients) {
+    ClientSettings clients, @Nullable KraftSettings kraft) {
   static final String PRODUCT = "Apache Kafka";
+
+  /** Creates the config of a broker whose metadata is in ZooKeeper. */
+  public BrokerConfig(
+    Settings settings,
+    BrokerIdentity identity,
+    ListenerSettings listeners,
+    @Nullable AuthorizerSettings authorizer,
+    SocketLimits sockets,
+    ZooKeeperConnect zooKeeper,
+    LogSettings logs,
+    CleanerSettings cleaner,
+    TopicConfig topicDefaults,
+    TopicCreation topicCreation,
+    ControllerSettings controller,
+    FetchLimits fetch,
+    ReplicationSettings replication,
+    ProducerStateSettings producers,
+    GroupSettings groups,
+    ConsumerGroupSettings consumerGroups,
+    StreamsGroupSettings streamsGroups,
+    OffsetsSettings offsets,
+    TransactionSettings transactions,
+    ShareGroupSettings shareGroups,
+    ShareStateSettings shareState,
+    ClientSettings clients) {
+    this(settings, identity, listeners, authorizer, sockets, zooKeeper, logs, cleaner, topicDefaults, topicCreation, controller, fetch, replication, producers, groups, consumerGroups, streamsGroups, offsets, transactions, shareGroups, shareState, clients, null);
+  }
 
   /**
    * Reads a server.properties file.
@@ -76,6 +105,11 @@ public record BrokerConfig(
    * @throws ConfigException with a one-line message that names the key
    */
   public static BrokerConfig of(Settings settings) {
+    return of(settings, null);
+  }
+
+  /** Parses a broker config like {@link #of(Settings)}, for a KRaft node if {@code kraft} is set. */
+  public static BrokerConfig of(Settings settings, @Nullable KraftSettings kraft) {
     UnsupportedPluginCheck.reject(settings);
     validateInitialTopicsAndUsers(settings);
     return new BrokerConfig(
@@ -84,7 +118,7 @@ public record BrokerConfig(
         ListenerSettings.of(settings),
         AuthorizerSettings.of(settings),
         SocketLimits.of(settings),
-        ZooKeeperConnect.of(settings),
+        kraft == null ? ZooKeeperConnect.of(settings) : ZooKeeperConnect.NONE,
         LogSettings.of(settings),
         CleanerSettings.of(settings),
         TopicConfig.of(Map.of(), settings),
@@ -100,7 +134,7 @@ public record BrokerConfig(
         TransactionSettings.of(settings),
         ShareGroupSettings.of(settings),
         ShareStateSettings.of(settings),
-        ClientSettings.of(settings));
+        ClientSettings.of(settings), kraft);
   }
 
   /**
@@ -155,7 +189,7 @@ public record BrokerConfig(
         transactions,
         shareGroups,
         shareState,
-        clients);
+        clients, kraft);
   }
 
   /**

@@ -58,10 +58,7 @@ public enum KeyEffect {
   FORMAT("records are stored in the newest format and down-converted for older consumers"),
   /** The key configures tiered storage (KIP-405), which Castellan does not support. */
   TIERED_STORAGE("tiered storage is not supported"),
-  /**
-   * The key applies only to KRaft mode. It has no effect, because Castellan keeps its metadata in
-   * ZooKeeper.
-   */
+  /** The key has an effect only if the metadata is in a KRaft log. */
   KRAFT("the key belongs to KRaft, and this broker keeps its metadata in ZooKeeper"),
   /**
    * The key configures metrics reporters or their sample windows, which Castellan does not support.

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The broker's connection to the ZooKeeper ensemble that holds its metadata.
  *
- * @param servers at least one server
+ * @param servers at least one server, unless the metadata is in a KRaft log
  * @param chroot the chroot path without a trailing slash; empty for the root
  * @param sessionTimeoutMs the session timeout to request
  * @param connectionTimeoutMs how long to wait for the first connection
@@ -23,6 +23,8 @@ public record ZooKeeperConnect(
     int maxInFlight,
     @Nullable TlsSettings tls,
     boolean setsAcls) {
+  static final ZooKeeperConnect NONE = new ZooKeeperConnect(List.of(), "", 0, 0, 0, null, false);
+
   private static final int DEFAULT_PORT = 2181;
 
   /**

@@ -1,5 +1,6 @@
 package io.castellan.server.config.kraft;
 
+import java.nio.file.Path;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
@@ -23,15 +24,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * A KRaft-style server.properties, translated and checked against the data directories.
  *
+ * <p>The directories decide where the metadata is: in a KRaft log if their {@code meta.properties}
+ * has {@code version=1}, and in an embedded ZooKeeper ensemble if it has {@code
+ * version=castellan-1}. Empty directories count as KRaft ones until the node has asked its
+ * controllers.
+ *
  * @param settings all keys as configured
- * @param voters the controllers sorted by id; empty on a broker-only node that has only {@code
- *     controller.quorum.bootstrap.servers}
+ * @param voters the controllers sorted by id; empty if they are dynamic, or unknown to a broker-only node
  * @param clusterId the configured or stored cluster id, or null if the controllers decide it
  * @param authorizer the authorizer config of the controller listeners, or null if all requests are
  *     allowed
- * @param zooKeeper the embedded ZooKeeper member, or null on a broker-only node
+ * @param zooKeeper the embedded ZooKeeper member, or null with KRaft and on a broker-only node
  * @param broker the broker, or null on a controller-only node
  * @param report the warnings to log at startup
+ * @param raft the config of a KRaft node, whatever its roles, or null with the embedded ensemble. Its {@link BrokerConfig#kraft} is set
  */
 public record KraftConfig(
     Settings settings,
@@ -42,9 +48,27 @@ public record KraftConfig(
     @Nullable AuthorizerSettings authorizer,
     @Nullable ZooCfg zooKeeper,
     @Nullable BrokerConfig broker,
-    KeyReport report) {
+    KeyReport report, @Nullable BrokerConfig raft) {
+  /** The key that prepares empty directories for the embedded ensemble. */
+  public static final String QUORUM_TYPE = "castellan.initial.quorum.type";
+
+  private static final boolean NEW_CLUSTERS_USE_RAFT = false;
   private static final String CLUSTER_ID_VARIABLE = "CLUSTER_ID";
   private static final String ANONYMOUS = "User:ANONYMOUS";
+
+  /** Creates the config of a node whose metadata is in the embedded ensemble. */
+  public KraftConfig(
+    Settings settings,
+    KraftProperties node,
+    KraftDataDirectoryContents directories,
+    List<QuorumVoter> voters,
+    @Nullable String clusterId,
+    @Nullable AuthorizerSettings authorizer,
+    @Nullable ZooCfg zooKeeper,
+    @Nullable BrokerConfig broker,
+    KeyReport report) {
+ this(settings, node, directories, voters, clusterId, authorizer, zooKeeper, broker, report, null);
+}
 
   /**
    * Parses the entries of a KRaft-style server.properties, ignoring the {@code CLUSTER_ID}
@@ -65,6 +89,64 @@ public record KraftConfig(
   public static KraftConfig of(Settings settings, Map<String, String> environment) {
     KraftProperties node = KraftProperties.of(settings);
     KraftDataDirectoryContents directories = KraftDataDirectoryContents.inspect(node);
+    String clusterId = clusterId(settings, environment, directories);
+    return usesRaft(settings, directories)
+        ? ofRaft(settings, node, directories, clusterId)
+        : ofEnsemble(settings, node, directories, clusterId);
+  }
+
+  /** Returns whether a node with these keys and directories keeps its metadata in a KRaft log. */
+  public static boolean usesRaft(Settings settings, KraftDataDirectoryContents directories) {
+    if (directories.isRaft() || directories.isEnsemble()) {
+      return directories.isRaft();
+    }
+    String type = settings.getString(QUORUM_TYPE);
+    return type == null ? NEW_CLUSTERS_USE_RAFT : type.equals("raft");
+  }
+
+  /** Returns this config as it is after the directories have been formatted. */
+  public KraftConfig reload() {
+    return of(settings, Map.of());
+  }
+
+  /** Returns the config with which an empty node joins controllers that run the ensemble. */
+  public KraftConfig joiningEnsemble() {
+    return ofEnsemble(settings, node, KraftDataDirectoryContents.inspect(node), clusterId);
+  }
+
+  private static KraftConfig ofRaft(
+      Settings settings,
+      KraftProperties node,
+      KraftDataDirectoryContents directories,
+      @Nullable String clusterId) {
+    KraftConfigTranslator translator = new KraftConfigTranslator(settings, node, node.voters());
+    BrokerConfig raft = translator.raftNode(directories);
+    KraftConfig config =
+        new KraftConfig(
+            settings,
+            node,
+            directories,
+            node.voters(),
+            clusterId,
+            raft.authorizer(),
+            null,
+            node.isBroker() ? raft : null,
+            translator.report(raft),
+            raft);
+    if (!directories.hasMetadataLog() && directories.hasPartitions() && node.isAlone()) {
+      throw lostMetadata(directories.metadataLog());
+    }
+    if (!config.isOnlyController()) {
+      config.checkMechanism();
+    }
+    return config;
+  }
+
+  private static KraftConfig ofEnsemble(
+      Settings settings,
+      KraftProperties node,
+      KraftDataDirectoryContents directories,
+      @Nullable String clusterId) {
     List<QuorumVoter> voters = voters(node, directories);
     KraftConfigTranslator translator = new KraftConfigTranslator(settings, node, voters);
     BrokerConfig broker = translator.broker();
@@ -74,7 +156,7 @@ public record KraftConfig(
             node,
             directories,
             voters,
-            clusterId(settings, environment, directories),
+            clusterId,
             controllerAuthorizer(node, broker.authorizer()),
             node.isController()
                 ? translator.zooKeeper(directories.ensembleDir(), broker.zooKeeper())
@@ -84,13 +166,17 @@ public record KraftConfig(
     if (!config.isOnlyController()) {
       config.checkLoginToControllers();
     } else if (directories.metadataId() != null && !directories.hasEnsembleData()) {
-      throw new ConfigException(
-          "This node has been part of a cluster, but the cluster's metadata is missing from "
-              + directories.ensembleDir()
-              + ". Check metadata.log.dir and the order of log.dirs, or restore the directory. To"
-              + " create a new cluster, empty all of the node's directories");
+      throw lostMetadata(directories.ensembleDir());
     }
     return config;
+  }
+
+  private static ConfigException lostMetadata(Path expected) {
+    return new ConfigException(
+          "This node has been part of a cluster, but the cluster's metadata is missing from "
+              + expected
+              + ". Check metadata.log.dir and the order of log.dirs, or restore the directory. To"
+              + " create a new cluster, empty all of the node's directories");
   }
 
   /**
@@ -137,49 +223,13 @@ public record KraftConfig(
     if (stored.size() > 1) {
       return stored;
     }
-    if (stored.size() == 1 || isOwnBootstrapServer(node)) {
+    if (stored.size() == 1 || node.isOwnBootstrapServer()) {
       return List.of(node.self());
     }
     throw new ConfigException(
         "%s is not set, and %s does not name only this node. A controller cannot join a running quorum: list all controllers in %s, or run kafka-storage.sh format with --standalone or --initial-controllers"
             .formatted(
                 KraftProperties.VOTERS, KraftProperties.BOOTSTRAP_SERVERS, KraftProperties.VOTERS));
-  }
-
-  /**
-   * Returns whether {@code controller.quorum.bootstrap.servers} lists only this controller, which
-   * means that the quorum has no other members.
-   */
-  private static boolean isOwnBootstrapServer(KraftProperties node) {
-    if (node.bootstrapServers().size() != 1) {
-      return false;
-    }
-    HostPort server = node.bootstrapServers().get(0);
-    HostPort own = node.self().address();
-    if (server.port() != own.port()) {
-      return false;
-    }
-    // The bootstrap server may be a different address of this machine. Treat it as this controller
-    // only if this controller listens on all interfaces. Otherwise a second controller on the same
-    // machine could own that address.
-    return server.host().equals(own.host())
-        || (node.listeners().bound().stream().allMatch(KraftProperties::isWildcard)
-            && isThisMachine(server.host()))
-        || (server.host().equals("localhost") && own.host().equals("127.0.0.1"));
-  }
-
-  private static boolean isThisMachine(String host) {
-    try {
-      InetAddress address = InetAddress.getAllByName(host)[0];
-      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
-    } catch (UnknownHostException e) {
-      throw ConfigException.unresolved(
-          "Cannot resolve %s in %s, so it is not known whether it names this node. Start again when it resolves, or set %s"
-              .formatted(host, KraftProperties.BOOTSTRAP_SERVERS, KraftProperties.VOTERS),
-          e);
-    } catch (IOException unknown) {
-      return false;
-    }
   }
 
   private static @Nullable String clusterId(
@@ -199,14 +249,13 @@ public record KraftConfig(
     KraftMetaProperties.checkClusterId(source, configured);
     if (stored != null && !stored.equals(configured)) {
       throw new ConfigException(
-          "%s is %s, but the data in %s belongs to cluster %s. Set %s=%s, or use empty directories"
-              .formatted(source, configured, directories.metadataDir(), stored, source, stored));
+          "%s is %s, but the data belongs to cluster %s, according to %s. Set %s=%s, or use empty directories"
+              .formatted(source, configured, stored, directories.firstFile(), source, stored));
     }
     return configured;
   }
 
-  /** Rejects security settings with which this node could never log in to the controllers. */
-  private void checkLoginToControllers() {
+  private void checkMechanism() {
     String listener = node.listeners().names().get(0);
     ListenerSecurity security = node.listeners().asListenerSettings().security(listener);
     ListenerSecurity.Sasl sasl = security.sasl();
@@ -215,6 +264,13 @@ public record KraftConfig(
           "sasl.mechanism.controller.protocol is %s, but listener %s enables only %s. Set it to one of these"
               .formatted(sasl.ofBrokers(), listener, sasl.mechanisms()));
     }
+  }
+
+  /** Rejects security settings with which this node could never log in to the ensemble. */
+  private void checkLoginToControllers() {
+    checkMechanism();
+    String listener = node.listeners().names().get(0);
+    ListenerSecurity security = node.listeners().asListenerSettings().security(listener);
     if (node.isController()
         && isAnonymous(security)
         && authorizer != null
@@ -229,9 +285,12 @@ public record KraftConfig(
 
   /**
    * Returns whether this node is the only controller in the quorum, in which case it has no other
-   * controller to connect to.
+   * controller to connect to. With dynamic voters this goes by the config, not by the log.
    */
   public boolean isOnlyController() {
+    if (raft != null && voters.isEmpty()) {
+      return node.isController() && node.bootstrapServers().size() <= 1 && (directories.hasMetadataLog() || node.isAlone());
+    }
     return node.isController() && voters.size() == 1;
   }
 

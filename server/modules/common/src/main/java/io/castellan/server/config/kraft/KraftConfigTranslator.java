@@ -1,5 +1,8 @@
 package io.castellan.server.config.kraft;
 
+import io.castellan.server.config.KraftSettings;
+import java.util.Objects;
+import java.util.Collections;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Endpoint;
@@ -23,8 +26,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Translates a KRaft-style server.properties into two configs: one for the broker, and one for the
- * embedded ZooKeeper server that stores the cluster metadata.
+ * Translates a KRaft-style server.properties into a broker config and, for a cluster that stores its
+ * metadata in the embedded ensemble, into the config of a ZooKeeper server.
  */
 final class KraftConfigTranslator {
   /** The key that sets the cluster id. Apache Kafka takes the id only from meta.properties. */
@@ -56,11 +59,28 @@ final class KraftConfigTranslator {
         : voters.stream().map(QuorumVoter::address).toList();
   }
 
-  /**
-   * Returns the broker config derived from the KRaft-style config. A controller-only node builds
-   * one too, with the default listener, but only to validate the keys that brokers and controllers
-   * share.
-   */
+  /** Returns the config of a node whose metadata is in a KRaft log. */
+  BrokerConfig raftNode(KraftDataDirectoryContents directories) {
+    Map<Integer, HostPort> staticVoters = new TreeMap<>();
+    voters.forEach(voter -> staticVoters.put(voter.id(), voter.address()));
+    return BrokerConfig.of(
+        brokerSettings(entriesWithEffect()),
+        new KraftSettings(
+            node.nodeId(),
+            node.isBroker(),
+            node.isController(),
+            Objects.requireNonNullElse(directories.clusterId(), ""),
+            directories.directoryIds(),
+            node.metadataDir(),
+            Collections.unmodifiableMap(staticVoters),
+            node.bootstrapServers(),
+            node.listeners(),
+            KraftSettings.Quorum.of(settings),
+            KraftSettings.Session.of(settings),
+            KraftSettings.MetadataLog.of(settings)));
+  }
+
+  /** Returns the config of a broker whose metadata is in the embedded ensemble. */
   BrokerConfig broker() {
     Map<String, String> entries = entriesWithEffect();
     entries.put(
@@ -71,10 +91,18 @@ final class KraftConfigTranslator {
     entries.put(
         "zookeeper.session.timeout.ms",
         Integer.toString(settings.getInt("broker.session.timeout.ms")));
-    entries.put("broker.id.generation.enable", "false");
     if (settings.getText("authorizer.class.name").equals(STANDARD_AUTHORIZER)) {
       entries.put("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
     }
+    return BrokerConfig.of(brokerSettings(entries));
+  }
+
+  /**
+   * Removes the controller listeners. A controller-only node is left with the default listener,
+   * which it never binds: it needs the keys that brokers and controllers share.
+   */
+  private Settings brokerSettings(Map<String, String> entries) {
+    entries.put("broker.id.generation.enable", "false");
     if (node.isBroker()) {
       checkInterBrokerListener();
       keepBrokerEndpoints(entries, "listeners");
@@ -90,7 +118,7 @@ final class KraftConfigTranslator {
                   "inter.broker.listener.name",
                   "security.inter.broker.protocol"));
     }
-    return BrokerConfig.of(ServerPropertiesParser.withEntries(settings, entries));
+    return ServerPropertiesParser.withEntries(settings, entries);
   }
 
   private Map<String, String> entriesWithEffect() {
@@ -181,6 +209,9 @@ final class KraftConfigTranslator {
     Map<KeyEffect, List<String>> withoutEffect = new EnumMap<>(KeyEffect.class);
     withoutEffect.putAll(report.withoutEffect());
     withoutEffect.remove(KeyEffect.KRAFT_STYLE_ONLY);
+    if (broker.kraft() != null) {
+ withoutEffect.remove(KeyEffect.KRAFT);
+}
     List<String> zooKeeperKeys =
         settings.originals().keySet().stream()
             .filter(KraftConfigTranslator::isZooKeeperKey)

@@ -1,5 +1,6 @@
 package io.castellan.server.config.kraft;
 
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.ConfigException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -33,7 +34,11 @@ public record KraftDataDirectoryContents(
   private static final String ENSEMBLE_DIR = "castellan-metadata";
 
   private static final String ZOOKEEPER_MODE_VERSION = "0";
-  private static final String APACHE_KRAFT_VERSION = "1";
+  private static final String METADATA_LOG = "__cluster_metadata-0";
+  private static final String PARTITION = "(?!" + METADATA_LOG + "$)\\S+-\\d+";
+
+  /** Directory ids below this one have a meaning of their own, such as lost or unassigned. */
+  private static final int FIRST_DIRECTORY_ID = 100;
 
   /**
    * Reads the node's log and metadata directories, and checks that each is new or belongs to this
@@ -45,9 +50,7 @@ public record KraftDataDirectoryContents(
     Map<Path, KraftMetaProperties> contents = new LinkedHashMap<>();
     for (Path directory : node.directories()) {
       try {
-        KraftMetaProperties meta = KraftMetaProperties.read(directory);
-        rejectIfApacheKraft(directory, meta);
-        contents.put(directory, meta);
+        contents.put(directory, KraftMetaProperties.read(directory));
       } catch (IOException e) {
         // Only an unreadable metadata directory is fatal. The broker takes any other unreadable log
         // directory offline and keeps running.
@@ -59,6 +62,7 @@ public record KraftDataDirectoryContents(
     KraftDataDirectoryContents directories =
         new KraftDataDirectoryContents(node.metadataDir(), Collections.unmodifiableMap(contents));
     contents.forEach((directory, meta) -> directories.checkOwner(directory, meta, node.nodeId()));
+    var unused = directories.directoryIds();
     return directories;
   }
 
@@ -77,8 +81,10 @@ public record KraftDataDirectoryContents(
         // Skip the unreadable directory. The broker reports the error when it opens it.
         continue;
       }
-      if (meta.version().equals(APACHE_KRAFT_VERSION)) {
-        rejectIfApacheKraft(directory, meta);
+      if (meta.version().equals(KraftMetaProperties.RAFT_VERSION)) {
+        throw new ConfigException(
+            directory.resolve(KraftMetaProperties.FILE)
+                + " belongs to a node in KRaft mode, whose metadata is in the controllers and not at zookeeper.connect. Set process.roles, node.id and the controller keys, or set log.dirs to an empty directory");
       } else if (meta.version().equals(KraftMetaProperties.VERSION)) {
         throw new ConfigException(
             directory
@@ -89,31 +95,14 @@ public record KraftDataDirectoryContents(
     }
   }
 
-  private static void rejectIfApacheKraft(Path directory, KraftMetaProperties meta) {
-    Path metadataLog = directory.resolve("__cluster_metadata-0");
-    if (!meta.version().equals(APACHE_KRAFT_VERSION)
-        && !Files.exists(metadataLog)
-        && !Files.exists(directory.resolve("bootstrap.checkpoint"))) {
-      return;
-    }
-    // Check whether Apache Kafka has run on this directory or has only formatted it. A run always
-    // leaves a metadata log segment or an offset checkpoint file.
-    boolean used = hasEntry(metadataLog, ".*\\.log") || hasEntry(directory, ".*-offset-checkpoint");
-    throw new ConfigException(
-        directory
-            + (used
-                ? " was written by Apache Kafka in KRaft mode. Castellan cannot read the KRaft"
-                    + " metadata log, and has left the directory untouched. Use an empty directory,"
-                    + " and copy the topics from the old cluster with MirrorMaker 2"
-                : " was formatted by Apache Kafka's kafka-storage.sh, whose files Castellan cannot"
-                    + " read, and has been left untouched. Use an empty directory, and format it"
-                    + " with Castellan's kafka-storage.sh or not at all"));
-  }
-
   private void checkOwner(Path directory, KraftMetaProperties meta, int nodeId) {
     Path file = directory.resolve(KraftMetaProperties.FILE);
     if (!meta.exists()) {
-      if (metadataId() == null && !hasEnsembleData() && hasEntry(directory, "\\S+-\\d+")) {
+      if (hasRecords(directory.resolve(METADATA_LOG))) {
+        throw new ConfigException(
+            directory + " has a KRaft metadata log but no meta.properties, so its node and cluster are unknown. Restore the file, or use an empty directory");
+      }
+      if ((isRaft() || (metadataId() == null && !hasEnsembleData())) && hasEntry(directory, PARTITION)) {
         throw new ConfigException(
             directory
                 + " has partitions but no meta.properties, so the cluster that holds their metadata"
@@ -121,35 +110,136 @@ public record KraftDataDirectoryContents(
       }
       return;
     }
-    if (meta.version().equals(ZOOKEEPER_MODE_VERSION)) {
-      // Version 0 of meta.properties normally means that the directory belongs to a broker in
-      // ZooKeeper mode. But a broker with a KRaft-style config also writes version 0, to a new log
-      // directory that becomes usable only after startup.
-      if (metadataId() == null || !Objects.equals(meta.clusterId(), clusterId())) {
-        throw new ConfigException(
-            directory
-                + " belongs to a broker in ZooKeeper mode, and a KRaft-style config would start"
-                + " without its topics and ACLs. Remove process.roles and set zookeeper.connect, or"
-                + " use an empty directory");
-      }
-    } else if (!meta.version().equals(KraftMetaProperties.VERSION)) {
-      throw new ConfigException(
-          file
-              + " is damaged or has the unknown version \""
-              + meta.version()
-              + "\". Restore the file, or use an empty directory");
-    }
+    checkVersion(directory, meta);
     if (!Integer.toString(nodeId).equals(meta.nodeId())) {
       throw new ConfigException(
           "node.id is %d, but %s belongs to node %s. Set node.id=%s, or use an empty directory"
-              .formatted(nodeId, directory, meta.nodeId(), meta.nodeId()));
+              .formatted(nodeId, file, meta.nodeId(), meta.nodeId()));
     }
     if (!Objects.equals(meta.clusterId(), clusterId())
         || (meta.metadataId() != null && !meta.metadataId().equals(metadataId()))) {
       throw new ConfigException(
-          "%s belongs to another cluster (id %s) than this node's other directories (id %s). Remove it from log.dirs, or empty it"
-              .formatted(directory, meta.clusterId(), clusterId()));
+          "%s belongs to another cluster (id %s) than this node's other directories (id %s). Remove its directory from log.dirs, or empty it"
+              .formatted(file, meta.clusterId(), clusterId()));
     }
+  }
+
+  private void checkVersion(Path directory, KraftMetaProperties meta) {
+    Path file = directory.resolve(KraftMetaProperties.FILE);
+    boolean hasLog = Files.exists(directory.resolve(METADATA_LOG));
+    switch (meta.version()) {
+      case KraftMetaProperties.RAFT_VERSION -> {
+        if (meta.nodeId() == null || meta.clusterId() == null) {
+          throw new ConfigException(
+              file + " is damaged: it lacks node.id or cluster.id. Restore the file, or use an empty directory");
+        }
+        if (hasLog && !directory.equals(metadataDir)) {
+          throw new ConfigException(
+              "%s has the metadata log, but the config expects it in %s. Set metadata.log.dir=%s, or restore the order of log.dirs"
+                  .formatted(directory, metadataDir, directory));
+        }
+      }
+      case KraftMetaProperties.VERSION -> {
+        if (isRaft() || hasLog) {
+          throw new ConfigException(
+              file + " belongs to the embedded ZooKeeper ensemble, but this node also has KRaft files. If castellan migrate --to kraft was interrupted, run it again. Otherwise check log.dirs");
+        }
+      }
+      case ZOOKEEPER_MODE_VERSION -> {
+        // A broker on the embedded ensemble also writes version 0, to a new log directory that
+        // becomes usable only after startup.
+        if (metadataId() == null || !Objects.equals(meta.clusterId(), clusterId())) {
+          throw new ConfigException(
+              file
+                  + " belongs to a broker in ZooKeeper mode, and a KRaft-style config would start without its topics and ACLs. Convert the stopped cluster with castellan migrate --to kraft, or remove process.roles and set zookeeper.connect");
+        }
+      }
+      default ->
+          throw new ConfigException(
+              file
+                  + " is damaged or has the unknown version \""
+                  + meta.version()
+                  + "\". Restore the file, or use an empty directory");
+    }
+  }
+
+  /** Returns whether a directory is formatted for KRaft. */
+  public boolean isRaft() {
+    return hasVersion(KraftMetaProperties.RAFT_VERSION);
+  }
+
+  /** Returns whether the directories are formatted for the embedded ensemble, or hold its data. */
+  public boolean isEnsemble() {
+    return !isRaft() && (hasVersion(KraftMetaProperties.VERSION) || hasEnsembleData());
+  }
+
+  private boolean hasVersion(String version) {
+    return contents.values().stream().anyMatch(meta -> meta.version().equals(version));
+  }
+
+  /** Returns the directory of the KRaft metadata log and its snapshots. */
+  public Path metadataLog() {
+    return metadataDir.resolve(METADATA_LOG);
+  }
+
+  /** Returns whether there is a KRaft metadata log with more than what formatting writes. */
+  public boolean hasMetadataLog() {
+    return hasRecords(metadataLog());
+  }
+
+  private static boolean hasRecords(Path metadataLog) {
+    return hasEntry(metadataLog, "\\d+\\.log|(?!0+-)\\d+-\\d+\\.checkpoint");
+  }
+
+  /** Returns whether a directory holds the log of a topic's partition. */
+  public boolean hasPartitions() {
+    return contents.keySet().stream()
+        .anyMatch(directory -> Files.isReadable(directory) && hasEntry(directory, PARTITION));
+  }
+
+  /**
+   * Returns the id of each KRaft directory that has one.
+   *
+   * @throws ConfigException if an id is malformed, reserved or used twice
+   */
+  public Map<Path, Uuid> directoryIds() {
+    Map<Path, Uuid> ids = new LinkedHashMap<>();
+    contents.forEach(
+        (directory, meta) -> {
+          Uuid id = isRaft() ? directoryId(directory, meta) : null;
+          if (id != null) {
+            if (ids.containsValue(id)) {
+              throw new ConfigException(
+                  directory.resolve(KraftMetaProperties.FILE) + " has the same directory.id as another of this node's directories. If it is a copy, remove that line, and the next start adds a new id");
+            }
+            ids.put(directory, id);
+          }
+        });
+    return Collections.unmodifiableMap(ids);
+  }
+
+  private static @Nullable Uuid directoryId(Path directory, KraftMetaProperties meta) {
+    try {
+      Uuid id = meta.directoryId();
+      if (id != null && id.mostSignificantBits() == 0
+          && Long.compareUnsigned(id.leastSignificantBits(), FIRST_DIRECTORY_ID) < 0) {
+        throw new IllegalArgumentException("reserved");
+      }
+      return id;
+    } catch (IllegalArgumentException e) {
+      throw new ConfigException(
+          directory.resolve(KraftMetaProperties.FILE) + " is damaged: its directory.id is malformed or reserved. Restore the file, or use an empty directory");
+    }
+  }
+
+  /** Returns the first {@code meta.properties} that exists. */
+  Path firstFile() {
+    return contents.entrySet().stream()
+        .filter(entry -> entry.getValue().exists())
+        .map(Map.Entry::getKey)
+        .findFirst()
+        .orElse(metadataDir)
+        .resolve(KraftMetaProperties.FILE);
   }
 
   /** Returns the {@code dataDir} of the embedded ZooKeeper member. */
@@ -182,8 +272,9 @@ public record KraftDataDirectoryContents(
   }
 
   private <T> @Nullable T first(Function<KraftMetaProperties, @Nullable T> property) {
+    String version = isRaft() ? KraftMetaProperties.RAFT_VERSION : KraftMetaProperties.VERSION;
     for (KraftMetaProperties meta : contents.values()) {
-      T value = meta.version().equals(KraftMetaProperties.VERSION) ? property.apply(meta) : null;
+      T value = meta.version().equals(version) ? property.apply(meta) : null;
       if (value != null) {
         return value;
       }

@@ -1,5 +1,6 @@
 package io.castellan.server.config.kraft;
 
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.ConfigException;
 import java.io.IOException;
 import java.io.StringReader;
@@ -18,22 +19,24 @@ import org.jspecify.annotations.Nullable;
 /**
  * The contents of a directory's {@code meta.properties}, read by a node with a KRaft-style config.
  *
- * <p>The file's version identifies its writer: 0 for a broker in ZooKeeper mode, 1 for Apache Kafka
- * in KRaft mode, and {@value #VERSION} for Castellan with a KRaft-style config. Apache Kafka cannot
- * parse Castellan's version. It therefore refuses to start on the directory, instead of deleting
- * the partitions there as strays.
+ * <p>The file's version says where the metadata is: 0 for ZooKeeper mode, {@value #RAFT_VERSION} for
+ * a KRaft log, and {@value #VERSION} for Castellan's embedded ensemble. Apache Kafka cannot parse
+ * the last. It therefore refuses to start on the directory, instead of deleting the partitions
+ * there as strays.
  *
  * @param entries all keys of the file
  */
 public record KraftMetaProperties(Map<String, String> entries) {
   public static final String FILE = "meta.properties";
   public static final String VERSION = "castellan-1";
+  public static final String RAFT_VERSION = "1";
 
   /** The empty properties that stand for a missing {@code meta.properties} file. */
   public static final KraftMetaProperties NONE = new KraftMetaProperties(Map.of());
 
   private static final String NODE_ID = "node.id";
   private static final String CLUSTER_ID = "cluster.id";
+  private static final String DIRECTORY_ID = "directory.id";
   private static final String METADATA_ID = "metadata.id";
   private static final String VOTERS = "quorum.voters";
 
@@ -135,6 +138,30 @@ public record KraftMetaProperties(Map<String, String> entries) {
       updated.put(
           VOTERS, voters.stream().map(QuorumVoter::toString).collect(Collectors.joining(",")));
     }
+    return new KraftMetaProperties(Collections.unmodifiableMap(updated));
+  }
+
+  /** Returns the {@code meta.properties} of a directory of a KRaft node, in Apache Kafka's format. */
+  public static KraftMetaProperties ofRaft(int nodeId, String clusterId, Uuid directoryId) {
+    return new KraftMetaProperties(
+            Map.of("version", RAFT_VERSION, NODE_ID, Integer.toString(nodeId), CLUSTER_ID, clusterId))
+        .withDirectoryId(directoryId);
+  }
+
+  /**
+   * Returns the directory's id (KIP-858), or null if it has none, as before Apache Kafka 3.7.
+   *
+   * @throws IllegalArgumentException if the id is malformed
+   */
+  public @Nullable Uuid directoryId() {
+    String text = entries.get(DIRECTORY_ID);
+    return text == null ? null : Uuid.parse(text);
+  }
+
+  /** Returns a copy with the given directory id. */
+  public KraftMetaProperties withDirectoryId(Uuid id) {
+    Map<String, String> updated = new TreeMap<>(entries);
+    updated.put(DIRECTORY_ID, id.toString());
     return new KraftMetaProperties(Collections.unmodifiableMap(updated));
   }
 

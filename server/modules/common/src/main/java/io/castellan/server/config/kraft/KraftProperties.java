@@ -1,5 +1,9 @@
 package io.castellan.server.config.kraft;
 
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ControllerListenerSettings;
 import io.castellan.server.config.Endpoint;
@@ -45,8 +49,7 @@ public record KraftProperties(
     }
     if (settings.getBoolean("zookeeper.metadata.migration.enable")) {
       throw new ConfigException(
-          "zookeeper.metadata.migration.enable is true, but Castellan has no KRaft metadata log to"
-              + " migrate to. Keep the brokers in ZooKeeper mode");
+          "zookeeper.metadata.migration.enable is true, but Castellan cannot take part in Apache Kafka's online migration. Finish or revert it with Apache Kafka, or convert a stopped ZooKeeper-mode cluster with castellan migrate --to kraft");
     }
     List<String> roles = settings.getList("process.roles");
     KraftProperties node =
@@ -125,6 +128,55 @@ public record KraftProperties(
   /** Returns {@code metadata.log.dir}, or the first log directory. */
   public Path metadataDir() {
     return directories.get(0);
+  }
+
+  /**
+   * Returns whether the config names no controller but this one, so that on empty directories it
+   * forms a quorum of its own.
+   *
+   * @throws ConfigException if that depends on a host name that does not resolve
+   */
+  public boolean isAlone() {
+    return isController
+        && (voters.isEmpty()
+            ? bootstrapServers.isEmpty() || isOwnBootstrapServer()
+            : voters.size() == 1);
+  }
+
+  /**
+   * Returns whether {@code controller.quorum.bootstrap.servers} lists only this controller, which
+   * means that the quorum has no other members.
+   */
+  boolean isOwnBootstrapServer() {
+    if (bootstrapServers.size() != 1) {
+      return false;
+    }
+    HostPort server = bootstrapServers.get(0);
+    HostPort own = self().address();
+    if (server.port() != own.port()) {
+      return false;
+    }
+    // The bootstrap server may be a different address of this machine. Treat it as this controller
+    // only if this controller listens on all interfaces. Otherwise a second controller on the same
+    // machine could own that address.
+    return server.host().equals(own.host())
+        || (listeners.bound().stream().allMatch(KraftProperties::isWildcard)
+            && isThisMachine(server.host()))
+        || (server.host().equals("localhost") && own.host().equals("127.0.0.1"));
+  }
+
+  private static boolean isThisMachine(String host) {
+    try {
+      InetAddress address = InetAddress.getAllByName(host)[0];
+      return address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null;
+    } catch (UnknownHostException e) {
+      throw ConfigException.unresolved(
+          "Cannot resolve %s in %s, so it is not known whether it names this node. Start again when it resolves, or set %s"
+              .formatted(host, BOOTSTRAP_SERVERS, VOTERS),
+          e);
+    } catch (IOException unknown) {
+      return false;
+    }
   }
 
   static boolean isWildcard(Endpoint endpoint) {

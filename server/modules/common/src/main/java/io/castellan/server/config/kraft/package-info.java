@@ -1,6 +1,7 @@
 /**
- * Translates a KRaft-style server.properties into the config of an embedded ZooKeeper member and of
- * a broker, and checks it against the data directories. Nothing in this package writes a file.
+ * Checks a KRaft-style server.properties against the data directories, and translates it into the
+ * config of a KRaft node, or of a broker and an embedded ZooKeeper member. Nothing in this package
+ * writes a file.
  */
 @NullMarked
 package io.castellan.server.config.kraft;

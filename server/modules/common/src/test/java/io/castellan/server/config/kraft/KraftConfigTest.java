@@ -26,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+/** Tests the config of a node on the embedded ensemble, and the rules that KRaft shares. */
 class KraftConfigTest {
   private static final String THREE_VOTERS = "1@a:9093,2@b:9093,3@c:9093";
   private static final String OWN_META = "version=castellan-1\nnode.id=1\ncluster.id=abc\n";
@@ -41,6 +42,7 @@ class KraftConfigTest {
     entries.put("listeners", "PLAINTEXT://:9092, CONTROLLER://:9093");
     entries.put("controller.listener.names", "CONTROLLER");
     entries.put("log.dirs", directory.toString());
+    entries.put(KraftConfig.QUORUM_TYPE, "zookeeper");
   }
 
   @Test
@@ -131,7 +133,7 @@ class KraftConfigTest {
           listener.security.protocol.map      | PLAINTEXT:PLAINTEXT,CONTROLLER:SSL    | has no key store
           inter.broker.listener.name          | controller                            | is a controller listener
           authorizer.class.name               | com.example.Authorizer                | is not supported
-          zookeeper.metadata.migration.enable | true                                  | no KRaft metadata log
+          zookeeper.metadata.migration.enable | true                                  | online migration
           cluster.id                          | two words                             | not a valid cluster id
           """)
   void rejectsInvalidKraftConfigValues(String key, String value, String message) {
@@ -172,23 +174,6 @@ class KraftConfigTest {
     write("meta.properties", OWN_META);
     assertEquals("abc", withClusterIdVariable("").clusterId());
     assertRejected("CLUSTER_ID is xyz, but the data", () -> withClusterIdVariable("xyz"));
-  }
-
-  @Test
-  void rejectsLogDirWrittenByApacheKafkaInKraftMode() throws IOException {
-    write("meta.properties", "version=1\nnode.id=1\ncluster.id=abc\n");
-    assertRejected("was formatted by Apache Kafka's kafka-storage.sh");
-
-    write("__cluster_metadata-0/00000000000000000000.log", "");
-    List<Path> before = files();
-    assertRejected("was written by Apache Kafka in KRaft mode");
-    assertRejected(
-        "was written by Apache Kafka in KRaft mode",
-        () -> KraftDataDirectoryContents.rejectInZooKeeperMode(List.of(directory)));
-    assertEquals(before, files());
-
-    Files.delete(directory.resolve("meta.properties"));
-    assertRejected("was written by Apache Kafka in KRaft mode");
   }
 
   @Test

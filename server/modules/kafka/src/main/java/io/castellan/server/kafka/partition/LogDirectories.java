@@ -231,6 +231,20 @@ public final class LogDirectories implements AutoCloseable {
     return id;
   }
 
+  /**
+   * Returns the epoch that a KRaft broker sends as its previous one (KIP-966): that of the last
+   * clean shutdown, or -1 unless all directories are online and agree on it.
+   */
+  public long previousBrokerEpoch() {
+    List<Long> epochs = online().stream().map(LogDirectory::brokerEpoch).distinct().toList();
+    return epochs.size() == 1 && offline().isEmpty() ? epochs.get(0) : -1;
+  }
+
+  /** Sets the KRaft broker epoch that a clean shutdown records. Thread-safe. */
+  public void setBrokerEpoch(long epoch) {
+    online().forEach(directory -> directory.setBrokerEpoch(epoch));
+  }
+
   /** Returns true if any online directory has never been used. */
   public boolean hasNewDirectory() {
     return online().stream().anyMatch(LogDirectories::isNew);

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.log.dir;
 
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import java.nio.file.Path;
@@ -16,10 +18,10 @@ final class CleanShutdownFile {
   private static final String FILE = ".kafka_cleanshutdown";
 
   /**
-   * The content of the clean shutdown file. Apache Kafka 3.7 and later read a broker epoch from it,
-   * which is -1 in ZooKeeper mode. Older releases only check that the file exists.
+   * Apache Kafka 3.7 and later keep the broker epoch in the file, which is -1 in ZooKeeper mode.
+   * Older releases only check that the file exists.
    */
-  private static final String CONTENT = "{\"version\":0,\"brokerEpoch\":-1}";
+  private static final Pattern BROKER_EPOCH = Pattern.compile("\"brokerEpoch\"\\s*:\\s*(\\d{1,18})\\s*[,}]");
 
   /**
    * The text appended to the clean shutdown file if records may have been lost and the controller
@@ -52,9 +54,18 @@ final class CleanShutdownFile {
     return text != null && (text.contains("records") || text.contains("lacking"));
   }
 
+  /** Returns the broker epoch of the clean shutdown, or -1 if the file has none. */
+  static long brokerEpoch(Path directory) {
+    String text = file(directory).read();
+    Matcher epoch = BROKER_EPOCH.matcher(text == null ? "" : text);
+    return epoch.find() ? Long.parseLong(epoch.group(1)) : -1;
+  }
+
   /** Writes and fsyncs the clean shutdown file. */
-  static void write(Path directory, boolean possibleDataLoss) {
-    file(directory).write(possibleDataLoss ? CONTENT + DATA_LOSS_SUFFIX : CONTENT);
+  static void write(Path directory, long brokerEpoch, boolean possibleDataLoss) {
+    // Without the epoch, Apache Kafka reports the possible loss too, as an unclean shutdown.
+    String content = "{\"version\":0,\"brokerEpoch\":" + (possibleDataLoss ? -1 : brokerEpoch) + "}";
+    file(directory).write(possibleDataLoss ? content + DATA_LOSS_SUFFIX : content);
   }
 
   static void delete(Path directory) {

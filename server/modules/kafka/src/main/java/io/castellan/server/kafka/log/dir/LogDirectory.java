@@ -65,6 +65,9 @@ public final class LogDirectory implements AutoCloseable {
 
   private volatile @Nullable MetaProperties knownMeta;
 
+  /** The epoch that a clean shutdown records. It is that of the last one until a broker registers. */
+  private volatile long brokerEpoch;
+
   private LogDirectory(Path path, DirectoryLock lock) {
     this.path = path;
     this.lock = lock;
@@ -72,6 +75,7 @@ public final class LogDirectory implements AutoCloseable {
     Set<String> names = listNames();
     boolean hasLogs = names.stream().anyMatch(LogDirectory::isLog);
     this.hadCleanShutdown = CleanShutdownFile.exists(path);
+    this.brokerEpoch = hadCleanShutdown ? CleanShutdownFile.brokerEpoch(path) : -1;
     this.checkpoints =
         new OffsetCheckpoints(path, names, hasLogs, hadCleanShutdown, this::isInPlace);
     this.hostCrashed =
@@ -218,6 +222,19 @@ public final class LogDirectory implements AutoCloseable {
       HostCrashDetector.write(path, List.of());
     }
     CleanShutdownFile.delete(path);
+  }
+
+  /**
+   * Returns the KRaft broker epoch under which the directory was last closed cleanly, or -1. After
+   * {@link #setBrokerEpoch} it returns that epoch. Thread-safe.
+   */
+  public long brokerEpoch() {
+    return brokerEpoch;
+  }
+
+  /** Sets the KRaft broker epoch that a clean shutdown records. Thread-safe. */
+  public void setBrokerEpoch(long epoch) {
+    brokerEpoch = epoch;
   }
 
   /** Returns the contents of {@code meta.properties}, or null if the file does not exist. */
@@ -546,7 +563,7 @@ public final class LogDirectory implements AutoCloseable {
       HostCrashDetector.delete(path);
     }
     if (checkpoints.unopenedLogs().isEmpty()) {
-      CleanShutdownFile.write(path, possibleDataLoss);
+      CleanShutdownFile.write(path, brokerEpoch, possibleDataLoss);
     }
   }
 

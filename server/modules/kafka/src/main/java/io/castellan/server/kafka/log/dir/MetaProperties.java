@@ -27,13 +27,13 @@ public record MetaProperties(
 
   private static final String VERSION = "version";
   private static final String BROKER_ID = "broker.id";
+  private static final String NODE_ID = "node.id";
   private static final String CLUSTER_ID = "cluster.id";
 
   /**
    * Reads the file from a log directory, or returns null if it does not exist.
    *
-   * @throws StorageException if the version is unknown or 1; version 1 is a directory of Apache
-   *     Kafka in KRaft mode, which the broker must not modify
+   * @throws StorageException if the file is damaged or its version is unknown
    */
   public static @Nullable MetaProperties read(Path directory) {
     Path file = directory.resolve(FILE);
@@ -51,13 +51,10 @@ public record MetaProperties(
     if (version.isEmpty()) {
       throw corruptFileError(file, "no version line");
     }
-    if (!version.equals("0") && !version.equals(KraftMetaProperties.VERSION)) {
+    boolean raft = version.equals(KraftMetaProperties.RAFT_VERSION);
+    if (!raft && !version.equals("0") && !version.equals(KraftMetaProperties.VERSION)) {
       throw StorageException.corrupt(
-          file,
-          "version: "
-              + version
-              + " (expected: 0, a broker on ZooKeeper). Version 1 is a KRaft directory; set"
-              + " log.dirs to a different directory");
+          file, "version: " + version + " (expected: 0, 1 or castellan-1). Restore the file, or set log.dirs to a different directory");
     }
     Map<String, String> otherProperties = new TreeMap<>();
     for (String key : properties.stringPropertyNames()) {
@@ -69,7 +66,7 @@ public record MetaProperties(
       otherProperties.put(VERSION, version);
     }
     return new MetaProperties(
-        brokerId(properties, file), properties.getProperty(CLUSTER_ID), otherProperties);
+        brokerId(properties, raft ? NODE_ID : BROKER_ID, file), properties.getProperty(CLUSTER_ID), otherProperties);
   }
 
   /**
@@ -86,12 +83,12 @@ public record MetaProperties(
             + " the next start");
   }
 
-  private static int brokerId(Properties properties, Path file) {
-    String text = properties.getProperty(BROKER_ID, "-1").trim();
+  private static int brokerId(Properties properties, String key, Path file) {
+    String text = properties.getProperty(key, "-1").trim();
     try {
       return Integer.parseInt(text);
     } catch (NumberFormatException e) {
-      throw StorageException.corrupt(file, "broker.id: " + text + " (expected: a number)");
+      throw StorageException.corrupt(file, key + ": " + text + " (expected: a number)");
     }
   }
 
@@ -104,13 +101,18 @@ public record MetaProperties(
     return brokerId < 0 && otherProperties.containsKey(VERSION);
   }
 
+  /** Returns whether the directory belongs to a KRaft node. Its broker id is then its node id. */
+  public boolean isRaft() {
+    return KraftMetaProperties.RAFT_VERSION.equals(otherProperties.get(VERSION));
+  }
+
   /** Writes and fsyncs {@code meta.properties} in a log directory, replacing any existing file. */
   void write(Path directory, long nowMs) {
     StringBuilder text = new StringBuilder("#\n#").append(Instant.ofEpochMilli(nowMs)).append('\n');
     if (clusterId != null) {
       text.append(CLUSTER_ID).append('=').append(clusterId).append('\n');
     }
-    if (brokerId >= 0) {
+    if (brokerId >= 0 && !isRaft()) {
       text.append(BROKER_ID).append('=').append(brokerId).append('\n');
     }
     if (!otherProperties.containsKey(VERSION)) {

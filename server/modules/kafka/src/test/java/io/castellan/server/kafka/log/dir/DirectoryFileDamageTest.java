@@ -76,7 +76,7 @@ class DirectoryFileDamageTest {
 
   @Test
   void noChangedBitClearsTheDataLossFlag() throws Exception {
-    CleanShutdownFile.write(root, true);
+    CleanShutdownFile.write(root, -1, true);
     BitFlips.forEach(
         root.resolve(".kafka_cleanshutdown"),
         ALL,

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.log.dir;
 
+import java.util.Objects;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -222,6 +223,28 @@ class LogDirectoryTest {
   }
 
   @Test
+  void kraftDirectoryKeepsItsFormatAndTheBrokerEpochOfACleanShutdown() throws Exception {
+    Path meta = root.resolve("meta.properties");
+    List<String> lines = List.of("cluster.id=abc", "directory.id=x", "node.id=4", "version=1");
+    Files.write(meta, lines);
+    Path marker = root.resolve(".kafka_cleanshutdown");
+    Files.writeString(marker, "{\"version\":0,\"brokerEpoch\":537}");
+
+    try (LogDirectory directory = LogDirectory.open(root)) {
+      assertEquals(4, Objects.requireNonNull(directory.meta()).brokerId());
+      assertEquals(537, directory.brokerEpoch());
+      directory.markInUse();
+      Files.delete(meta);
+      directory.restoreMeta(0);
+      directory.setBrokerEpoch(600);
+      directory.markCleanShutdown();
+    }
+
+    assertEquals(lines, Files.readAllLines(meta).stream().filter(line -> !line.startsWith("#")).toList());
+    assertEquals("{\"version\":0,\"brokerEpoch\":600}", Files.readString(marker));
+  }
+
+  @Test
   void readsApacheMetaPropertiesAndPreservesUnknownKeys() throws Exception {
     Files.writeString(
         root.resolve("meta.properties"),
@@ -240,7 +263,7 @@ class LogDirectoryTest {
       directory.writeMeta(1, "JTTWsfOgSQCCsgFynvjQhQ", PartitionLogFixture.NOW);
       assertEquals(
           new MetaProperties(1, "JTTWsfOgSQCCsgFynvjQhQ", Map.of("x", "y")), directory.meta());
-      Files.writeString(root.resolve("meta.properties"), "version=1\nnode.id=0\n");
+      Files.writeString(root.resolve("meta.properties"), "version=2\nnode.id=0\n");
       StorageException e = assertThrows(StorageException.class, () -> assertNull(directory.meta()));
       assertTrue(String.valueOf(e.getMessage()).contains("meta.properties"));
     }
