@@ -1,8 +1,8 @@
 package io.castellan.server;
 
-import io.castellan.server.config.ConfigException;
 import io.castellan.server.amqpnode.AmqpNode;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.http.HttpApi;

@@ -27,7 +27,8 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
   private static final Set<String> SUPPORTED_CLASSES =
       Set.of("kafka.security.authorizer.AclAuthorizer", "kafka.security.auth.SimpleAclAuthorizer");
 
-  private static final String KRAFT_CLASS = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+  private static final String KRAFT_CLASS =
+      "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
   private static Set<String> authorizerKeys() {
     Set<String> keys = new HashSet<>(AuthorizerZkConfig.KEYS.keySet());
@@ -53,13 +54,14 @@ public record AuthorizerSettings(Set<String> superUsers, boolean allowsWithoutRu
               + ": "
               + name
               + " is not supported. Castellan cannot load custom authorizers, and ignoring this one"
-              + " would allow all requests. Use " + (kraftStyle ? KRAFT_CLASS : "kafka.security.authorizer.AclAuthorizer"));
+              + " would allow all requests. Use "
+              + (kraftStyle ? KRAFT_CLASS : "kafka.security.authorizer.AclAuthorizer"));
     }
     // Parse the authorizer's ZooKeeper config now, only to validate it, so that an invalid value is
     // reported before the broker connects.
     if (!kraftStyle) {
-AuthorizerZkConfig.of(settings, ZooKeeperConnect.of(settings));
-}
+      AuthorizerZkConfig.of(settings, ZooKeeperConnect.of(settings));
+    }
     Set<String> superUsers = new TreeSet<>();
     for (String user : settings.originals().getOrDefault("super.users", "").split(";", -1)) {
       if (!user.isBlank()) {

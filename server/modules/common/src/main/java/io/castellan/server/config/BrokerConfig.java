@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *     of those groups
  * @param authorizer the authorizer config, or null if all requests are allowed
  * @param zooKeeper has no servers if {@code kraft} is set
- * @param kraft null unless the metadata is in a KRaft log. It is therefore also null on a node whose controllers run the embedded ZooKeeper ensemble
+ * @param kraft null unless the metadata is in a KRaft log. It is therefore also null on a node
+ *     whose controllers run the embedded ZooKeeper ensemble
  */
 public record BrokerConfig(
     Settings settings,
@@ -37,34 +38,58 @@ public record BrokerConfig(
     TransactionSettings transactions,
     ShareGroupSettings shareGroups,
     ShareStateSettings shareState,
-    ClientSettings clients, @Nullable KraftSettings kraft) {
+    ClientSettings clients,
+    @Nullable KraftSettings kraft) {
   static final String PRODUCT = "Apache Kafka";
 
   /** Creates the config of a broker whose metadata is in ZooKeeper. */
   public BrokerConfig(
-    Settings settings,
-    BrokerIdentity identity,
-    ListenerSettings listeners,
-    @Nullable AuthorizerSettings authorizer,
-    SocketLimits sockets,
-    ZooKeeperConnect zooKeeper,
-    LogSettings logs,
-    CleanerSettings cleaner,
-    TopicConfig topicDefaults,
-    TopicCreation topicCreation,
-    ControllerSettings controller,
-    FetchLimits fetch,
-    ReplicationSettings replication,
-    ProducerStateSettings producers,
-    GroupSettings groups,
-    ConsumerGroupSettings consumerGroups,
-    StreamsGroupSettings streamsGroups,
-    OffsetsSettings offsets,
-    TransactionSettings transactions,
-    ShareGroupSettings shareGroups,
-    ShareStateSettings shareState,
-    ClientSettings clients) {
-    this(settings, identity, listeners, authorizer, sockets, zooKeeper, logs, cleaner, topicDefaults, topicCreation, controller, fetch, replication, producers, groups, consumerGroups, streamsGroups, offsets, transactions, shareGroups, shareState, clients, null);
+      Settings settings,
+      BrokerIdentity identity,
+      ListenerSettings listeners,
+      @Nullable AuthorizerSettings authorizer,
+      SocketLimits sockets,
+      ZooKeeperConnect zooKeeper,
+      LogSettings logs,
+      CleanerSettings cleaner,
+      TopicConfig topicDefaults,
+      TopicCreation topicCreation,
+      ControllerSettings controller,
+      FetchLimits fetch,
+      ReplicationSettings replication,
+      ProducerStateSettings producers,
+      GroupSettings groups,
+      ConsumerGroupSettings consumerGroups,
+      StreamsGroupSettings streamsGroups,
+      OffsetsSettings offsets,
+      TransactionSettings transactions,
+      ShareGroupSettings shareGroups,
+      ShareStateSettings shareState,
+      ClientSettings clients) {
+    this(
+        settings,
+        identity,
+        listeners,
+        authorizer,
+        sockets,
+        zooKeeper,
+        logs,
+        cleaner,
+        topicDefaults,
+        topicCreation,
+        controller,
+        fetch,
+        replication,
+        producers,
+        groups,
+        consumerGroups,
+        streamsGroups,
+        offsets,
+        transactions,
+        shareGroups,
+        shareState,
+        clients,
+        null);
   }
 
   /**
@@ -108,7 +133,9 @@ public record BrokerConfig(
     return of(settings, null);
   }
 
-  /** Parses a broker config like {@link #of(Settings)}, for a KRaft node if {@code kraft} is set. */
+  /**
+   * Parses a broker config like {@link #of(Settings)}, for a KRaft node if {@code kraft} is set.
+   */
   public static BrokerConfig of(Settings settings, @Nullable KraftSettings kraft) {
     UnsupportedPluginCheck.reject(settings);
     validateInitialTopicsAndUsers(settings);
@@ -134,7 +161,8 @@ public record BrokerConfig(
         TransactionSettings.of(settings),
         ShareGroupSettings.of(settings),
         ShareStateSettings.of(settings),
-        ClientSettings.of(settings), kraft);
+        ClientSettings.of(settings),
+        kraft);
   }
 
   /**
@@ -189,7 +217,8 @@ public record BrokerConfig(
         transactions,
         shareGroups,
         shareState,
-        clients, kraft);
+        clients,
+        kraft);
   }
 
   /**

@@ -89,7 +89,9 @@ public record KraftSettings(
       List<Path> cordoned = listed.stream().map(dir -> absolute(Path.of(dir))).toList();
       if (!all.containsAll(cordoned)) {
         throw new ConfigException(
-            "cordoned.log.dirs: " + String.join(",", listed) + " has an entry that is not in log.dirs. List only log directories, or set it to * for all");
+            "cordoned.log.dirs: "
+                + String.join(",", listed)
+                + " has an entry that is not in log.dirs. List only log directories, or set it to * for all");
       }
       return Set.copyOf(cordoned);
     }

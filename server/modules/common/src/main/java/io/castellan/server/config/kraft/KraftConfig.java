@@ -1,6 +1,5 @@
 package io.castellan.server.config.kraft;
 
-import java.nio.file.Path;
 import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
@@ -11,10 +10,7 @@ import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooCfg;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.NetworkInterface;
-import java.net.UnknownHostException;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,14 +26,16 @@ import org.jspecify.annotations.Nullable;
  * controllers.
  *
  * @param settings all keys as configured
- * @param voters the controllers sorted by id; empty if they are dynamic, or unknown to a broker-only node
+ * @param voters the controllers sorted by id; empty if they are dynamic, or unknown to a
+ *     broker-only node
  * @param clusterId the configured or stored cluster id, or null if the controllers decide it
  * @param authorizer the authorizer config of the controller listeners, or null if all requests are
  *     allowed
  * @param zooKeeper the embedded ZooKeeper member, or null with KRaft and on a broker-only node
  * @param broker the broker, or null on a controller-only node
  * @param report the warnings to log at startup
- * @param raft the config of a KRaft node, whatever its roles, or null with the embedded ensemble. Its {@link BrokerConfig#kraft} is set
+ * @param raft the config of a KRaft node, whatever its roles, or null with the embedded ensemble.
+ *     Its {@link BrokerConfig#kraft} is set
  */
 public record KraftConfig(
     Settings settings,
@@ -48,7 +46,8 @@ public record KraftConfig(
     @Nullable AuthorizerSettings authorizer,
     @Nullable ZooCfg zooKeeper,
     @Nullable BrokerConfig broker,
-    KeyReport report, @Nullable BrokerConfig raft) {
+    KeyReport report,
+    @Nullable BrokerConfig raft) {
   /** The key that prepares empty directories for the embedded ensemble. */
   public static final String QUORUM_TYPE = "castellan.initial.quorum.type";
 
@@ -58,17 +57,27 @@ public record KraftConfig(
 
   /** Creates the config of a node whose metadata is in the embedded ensemble. */
   public KraftConfig(
-    Settings settings,
-    KraftProperties node,
-    KraftDataDirectoryContents directories,
-    List<QuorumVoter> voters,
-    @Nullable String clusterId,
-    @Nullable AuthorizerSettings authorizer,
-    @Nullable ZooCfg zooKeeper,
-    @Nullable BrokerConfig broker,
-    KeyReport report) {
- this(settings, node, directories, voters, clusterId, authorizer, zooKeeper, broker, report, null);
-}
+      Settings settings,
+      KraftProperties node,
+      KraftDataDirectoryContents directories,
+      List<QuorumVoter> voters,
+      @Nullable String clusterId,
+      @Nullable AuthorizerSettings authorizer,
+      @Nullable ZooCfg zooKeeper,
+      @Nullable BrokerConfig broker,
+      KeyReport report) {
+    this(
+        settings,
+        node,
+        directories,
+        voters,
+        clusterId,
+        authorizer,
+        zooKeeper,
+        broker,
+        report,
+        null);
+  }
 
   /**
    * Parses the entries of a KRaft-style server.properties, ignoring the {@code CLUSTER_ID}
@@ -173,10 +182,10 @@ public record KraftConfig(
 
   private static ConfigException lostMetadata(Path expected) {
     return new ConfigException(
-          "This node has been part of a cluster, but the cluster's metadata is missing from "
-              + expected
-              + ". Check metadata.log.dir and the order of log.dirs, or restore the directory. To"
-              + " create a new cluster, empty all of the node's directories");
+        "This node has been part of a cluster, but the cluster's metadata is missing from "
+            + expected
+            + ". Check metadata.log.dir and the order of log.dirs, or restore the directory. To"
+            + " create a new cluster, empty all of the node's directories");
   }
 
   /**
@@ -289,7 +298,9 @@ public record KraftConfig(
    */
   public boolean isOnlyController() {
     if (raft != null && voters.isEmpty()) {
-      return node.isController() && node.bootstrapServers().size() <= 1 && (directories.hasMetadataLog() || node.isAlone());
+      return node.isController()
+          && node.bootstrapServers().size() <= 1
+          && (directories.hasMetadataLog() || node.isAlone());
     }
     return node.isController() && voters.size() == 1;
   }

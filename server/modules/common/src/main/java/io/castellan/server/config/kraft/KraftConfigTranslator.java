@@ -1,14 +1,12 @@
 package io.castellan.server.config.kraft;
 
-import io.castellan.server.config.KraftSettings;
-import java.util.Objects;
-import java.util.Collections;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KeyEffect;
 import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.config.ServerPropertiesParser;
@@ -17,17 +15,19 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Translates a KRaft-style server.properties into a broker config and, for a cluster that stores its
- * metadata in the embedded ensemble, into the config of a ZooKeeper server.
+ * Translates a KRaft-style server.properties into a broker config and, for a cluster that stores
+ * its metadata in the embedded ensemble, into the config of a ZooKeeper server.
  */
 final class KraftConfigTranslator {
   /** The key that sets the cluster id. Apache Kafka takes the id only from meta.properties. */
@@ -210,8 +210,8 @@ final class KraftConfigTranslator {
     withoutEffect.putAll(report.withoutEffect());
     withoutEffect.remove(KeyEffect.KRAFT_STYLE_ONLY);
     if (broker.kraft() != null) {
- withoutEffect.remove(KeyEffect.KRAFT);
-}
+      withoutEffect.remove(KeyEffect.KRAFT);
+    }
     List<String> zooKeeperKeys =
         settings.originals().keySet().stream()
             .filter(KraftConfigTranslator::isZooKeeperKey)

@@ -100,9 +100,11 @@ public record KraftDataDirectoryContents(
     if (!meta.exists()) {
       if (hasRecords(directory.resolve(METADATA_LOG))) {
         throw new ConfigException(
-            directory + " has a KRaft metadata log but no meta.properties, so its node and cluster are unknown. Restore the file, or use an empty directory");
+            directory
+                + " has a KRaft metadata log but no meta.properties, so its node and cluster are unknown. Restore the file, or use an empty directory");
       }
-      if ((isRaft() || (metadataId() == null && !hasEnsembleData())) && hasEntry(directory, PARTITION)) {
+      if ((isRaft() || (metadataId() == null && !hasEnsembleData()))
+          && hasEntry(directory, PARTITION)) {
         throw new ConfigException(
             directory
                 + " has partitions but no meta.properties, so the cluster that holds their metadata"
@@ -131,7 +133,8 @@ public record KraftDataDirectoryContents(
       case KraftMetaProperties.RAFT_VERSION -> {
         if (meta.nodeId() == null || meta.clusterId() == null) {
           throw new ConfigException(
-              file + " is damaged: it lacks node.id or cluster.id. Restore the file, or use an empty directory");
+              file
+                  + " is damaged: it lacks node.id or cluster.id. Restore the file, or use an empty directory");
         }
         if (hasLog && !directory.equals(metadataDir)) {
           throw new ConfigException(
@@ -142,7 +145,8 @@ public record KraftDataDirectoryContents(
       case KraftMetaProperties.VERSION -> {
         if (isRaft() || hasLog) {
           throw new ConfigException(
-              file + " belongs to the embedded ZooKeeper ensemble, but this node also has KRaft files. If castellan migrate --to kraft was interrupted, run it again. Otherwise check log.dirs");
+              file
+                  + " belongs to the embedded ZooKeeper ensemble, but this node also has KRaft files. If castellan migrate --to kraft was interrupted, run it again. Otherwise check log.dirs");
         }
       }
       case ZOOKEEPER_MODE_VERSION -> {
@@ -210,7 +214,8 @@ public record KraftDataDirectoryContents(
           if (id != null) {
             if (ids.containsValue(id)) {
               throw new ConfigException(
-                  directory.resolve(KraftMetaProperties.FILE) + " has the same directory.id as another of this node's directories. If it is a copy, remove that line, and the next start adds a new id");
+                  directory.resolve(KraftMetaProperties.FILE)
+                      + " has the same directory.id as another of this node's directories. If it is a copy, remove that line, and the next start adds a new id");
             }
             ids.put(directory, id);
           }
@@ -221,14 +226,16 @@ public record KraftDataDirectoryContents(
   private static @Nullable Uuid directoryId(Path directory, KraftMetaProperties meta) {
     try {
       Uuid id = meta.directoryId();
-      if (id != null && id.mostSignificantBits() == 0
+      if (id != null
+          && id.mostSignificantBits() == 0
           && Long.compareUnsigned(id.leastSignificantBits(), FIRST_DIRECTORY_ID) < 0) {
         throw new IllegalArgumentException("reserved");
       }
       return id;
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
-          directory.resolve(KraftMetaProperties.FILE) + " is damaged: its directory.id is malformed or reserved. Restore the file, or use an empty directory");
+          directory.resolve(KraftMetaProperties.FILE)
+              + " is damaged: its directory.id is malformed or reserved. Restore the file, or use an empty directory");
     }
   }
 

@@ -19,10 +19,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The contents of a directory's {@code meta.properties}, read by a node with a KRaft-style config.
  *
- * <p>The file's version says where the metadata is: 0 for ZooKeeper mode, {@value #RAFT_VERSION} for
- * a KRaft log, and {@value #VERSION} for Castellan's embedded ensemble. Apache Kafka cannot parse
- * the last. It therefore refuses to start on the directory, instead of deleting the partitions
- * there as strays.
+ * <p>The file's version says where the metadata is: 0 for ZooKeeper mode, {@value #RAFT_VERSION}
+ * for a KRaft log, and {@value #VERSION} for Castellan's embedded ensemble. Apache Kafka cannot
+ * parse the last. It therefore refuses to start on the directory, instead of deleting the
+ * partitions there as strays.
  *
  * @param entries all keys of the file
  */
@@ -141,10 +141,13 @@ public record KraftMetaProperties(Map<String, String> entries) {
     return new KraftMetaProperties(Collections.unmodifiableMap(updated));
   }
 
-  /** Returns the {@code meta.properties} of a directory of a KRaft node, in Apache Kafka's format. */
+  /**
+   * Returns the {@code meta.properties} of a directory of a KRaft node, in Apache Kafka's format.
+   */
   public static KraftMetaProperties ofRaft(int nodeId, String clusterId, Uuid directoryId) {
     return new KraftMetaProperties(
-            Map.of("version", RAFT_VERSION, NODE_ID, Integer.toString(nodeId), CLUSTER_ID, clusterId))
+            Map.of(
+                "version", RAFT_VERSION, NODE_ID, Integer.toString(nodeId), CLUSTER_ID, clusterId))
         .withDirectoryId(directoryId);
   }
 

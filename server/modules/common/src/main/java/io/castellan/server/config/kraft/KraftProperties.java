@@ -1,15 +1,15 @@
 package io.castellan.server.config.kraft;
 
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.NetworkInterface;
-import java.net.UnknownHostException;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ControllerListenerSettings;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.Settings;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;

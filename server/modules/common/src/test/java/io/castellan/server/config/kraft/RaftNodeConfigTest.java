@@ -119,7 +119,8 @@ class RaftNodeConfigTest {
           b/__cluster_metadata-0/0.log | ''                                           | has a KRaft metadata log but no meta.properties
           a/events-0/0.log             | ''                                           | the cluster's metadata is missing
           """)
-  void rejectsDirectoryThatDoesNotBelong(String file, String text, String message) throws IOException {
+  void rejectsDirectoryThatDoesNotBelong(String file, String text, String message)
+      throws IOException {
     write(file, text.replace("META", META).replace(';', '\n'));
     assertRejected(message);
   }
@@ -147,7 +148,8 @@ class RaftNodeConfigTest {
     ConfigException rejected =
         assertThrows(
             ConfigException.class,
-            () -> KraftDataDirectoryContents.rejectInZooKeeperMode(List.of(directory.resolve("a"))));
+            () ->
+                KraftDataDirectoryContents.rejectInZooKeeperMode(List.of(directory.resolve("a"))));
     assertTrue(String.valueOf(rejected.getMessage()).contains("Set process.roles"));
   }
 
@@ -168,7 +170,8 @@ class RaftNodeConfigTest {
 
   private void assertRejected(String expected) {
     String message =
-        requireNonNull(assertThrows(ConfigException.class, () -> KraftConfig.of(entries)).getMessage());
+        requireNonNull(
+            assertThrows(ConfigException.class, () -> KraftConfig.of(entries)).getMessage());
     assertTrue(message.contains(expected), message);
   }
 }

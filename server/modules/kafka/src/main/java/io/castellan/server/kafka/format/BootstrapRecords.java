@@ -89,7 +89,9 @@ public record BootstrapRecords(List<MetadataRecord> records) {
         }
       } catch (DecodeException | IllegalStateException e) {
         throw StorageException.corrupt(
-            file, e.getMessage() + ". Empty the node's directories, and format them with Castellan's kafka-storage.sh");
+            file,
+            e.getMessage()
+                + ". Empty the node's directories, and format them with Castellan's kafka-storage.sh");
       }
     }
     return of(MetadataVersion.LATEST, Map.of(), Map.of());
@@ -112,7 +114,8 @@ public record BootstrapRecords(List<MetadataRecord> records) {
           && feature.name().equals(MetadataVersion.FEATURE_NAME)) {
         MetadataVersion version = MetadataVersion.forLevel(feature.featureLevel());
         if (version == null) {
-          throw new IllegalStateException("unsupported metadata.version level " + feature.featureLevel());
+          throw new IllegalStateException(
+              "unsupported metadata.version level " + feature.featureLevel());
         }
         return version;
       }

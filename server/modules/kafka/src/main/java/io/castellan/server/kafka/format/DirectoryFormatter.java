@@ -1,12 +1,10 @@
 package io.castellan.server.kafka.format;
 
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.kafka.raft.SnapshotFile;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -27,7 +25,10 @@ public final class DirectoryFormatter {
     boolean inSnapshot = bootstrap.metadataVersion().isAtLeast(MetadataVersion.V4_4_IV0);
     if (!inSnapshot) {
       SnapshotFile.write(
-          BootstrapRecords.checkpoint(metadataDir), 0, SnapshotFile.Header.STATIC, bootstrap.values());
+          BootstrapRecords.checkpoint(metadataDir),
+          0,
+          SnapshotFile.Header.STATIC,
+          bootstrap.values());
     }
     if (inSnapshot || quorum.voters().size() > 0) {
       DurableFileOps.createDirectory(metadataDir.resolve(SnapshotFile.DIRECTORY));

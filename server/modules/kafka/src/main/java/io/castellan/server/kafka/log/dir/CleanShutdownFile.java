@@ -1,10 +1,10 @@
 package io.castellan.server.kafka.log.dir;
 
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import java.nio.file.Path;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -21,7 +21,8 @@ final class CleanShutdownFile {
    * Apache Kafka 3.7 and later keep the broker epoch in the file, which is -1 in ZooKeeper mode.
    * Older releases only check that the file exists.
    */
-  private static final Pattern BROKER_EPOCH = Pattern.compile("\"brokerEpoch\"\\s*:\\s*(\\d{1,18})\\s*[,}]");
+  private static final Pattern BROKER_EPOCH =
+      Pattern.compile("\"brokerEpoch\"\\s*:\\s*(\\d{1,18})\\s*[,}]");
 
   /**
    * The text appended to the clean shutdown file if records may have been lost and the controller
@@ -64,7 +65,8 @@ final class CleanShutdownFile {
   /** Writes and fsyncs the clean shutdown file. */
   static void write(Path directory, long brokerEpoch, boolean possibleDataLoss) {
     // Without the epoch, Apache Kafka reports the possible loss too, as an unclean shutdown.
-    String content = "{\"version\":0,\"brokerEpoch\":" + (possibleDataLoss ? -1 : brokerEpoch) + "}";
+    String content =
+        "{\"version\":0,\"brokerEpoch\":" + (possibleDataLoss ? -1 : brokerEpoch) + "}";
     file(directory).write(possibleDataLoss ? content + DATA_LOSS_SUFFIX : content);
   }
 

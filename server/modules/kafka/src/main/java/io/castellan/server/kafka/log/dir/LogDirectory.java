@@ -65,7 +65,9 @@ public final class LogDirectory implements AutoCloseable {
 
   private volatile @Nullable MetaProperties knownMeta;
 
-  /** The epoch that a clean shutdown records. It is that of the last one until a broker registers. */
+  /**
+   * The epoch that a clean shutdown records. It is that of the last one until a broker registers.
+   */
   private volatile long brokerEpoch;
 
   private LogDirectory(Path path, DirectoryLock lock) {

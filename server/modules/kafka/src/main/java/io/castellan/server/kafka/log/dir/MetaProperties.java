@@ -54,7 +54,10 @@ public record MetaProperties(
     boolean raft = version.equals(KraftMetaProperties.RAFT_VERSION);
     if (!raft && !version.equals("0") && !version.equals(KraftMetaProperties.VERSION)) {
       throw StorageException.corrupt(
-          file, "version: " + version + " (expected: 0, 1 or castellan-1). Restore the file, or set log.dirs to a different directory");
+          file,
+          "version: "
+              + version
+              + " (expected: 0, 1 or castellan-1). Restore the file, or set log.dirs to a different directory");
     }
     Map<String, String> otherProperties = new TreeMap<>();
     for (String key : properties.stringPropertyNames()) {
@@ -66,7 +69,9 @@ public record MetaProperties(
       otherProperties.put(VERSION, version);
     }
     return new MetaProperties(
-        brokerId(properties, raft ? NODE_ID : BROKER_ID, file), properties.getProperty(CLUSTER_ID), otherProperties);
+        brokerId(properties, raft ? NODE_ID : BROKER_ID, file),
+        properties.getProperty(CLUSTER_ID),
+        otherProperties);
   }
 
   /**

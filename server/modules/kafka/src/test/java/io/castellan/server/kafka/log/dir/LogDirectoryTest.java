@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.log.dir;
 
-import java.util.Objects;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
@@ -26,6 +25,7 @@ import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -240,7 +240,8 @@ class LogDirectoryTest {
       directory.markCleanShutdown();
     }
 
-    assertEquals(lines, Files.readAllLines(meta).stream().filter(line -> !line.startsWith("#")).toList());
+    assertEquals(
+        lines, Files.readAllLines(meta).stream().filter(line -> !line.startsWith("#")).toList());
     assertEquals("{\"version\":0,\"brokerEpoch\":600}", Files.readString(marker));
   }
 
