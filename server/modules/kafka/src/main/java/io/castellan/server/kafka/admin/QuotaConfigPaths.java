@@ -40,7 +40,7 @@ public final class QuotaConfigPaths {
   }
 
   /** Returns the entity for a path, or null if the path is not that of a quota entity. */
-  private static @Nullable QuotaEntity parseEntity(String path) {
+  public static @Nullable QuotaEntity parseEntity(String path) {
     if (path.startsWith(USERS)) {
       int slash = path.indexOf(USER_CLIENTS_SEGMENT, USERS.length());
       return slash < 0

@@ -1,12 +1,16 @@
 package io.castellan.server.kafka.metadata;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +21,7 @@ public final class ClusterImage {
   private final String clusterId;
   private final int controllerId;
   private final SortedMap<Integer, BrokerImage> brokers;
+  private final InactiveBrokers inactiveBrokers;
   private final TopicsImage topics;
   private final ShardedImmutableMap<String, Map<String, String>> topicConfigs;
   private final ShardedImmutableMap<String, Map<String, String>> brokerConfigs;
@@ -28,6 +33,7 @@ public final class ClusterImage {
       String clusterId,
       int controllerId,
       SortedMap<Integer, BrokerImage> brokers,
+      InactiveBrokers inactiveBrokers,
       TopicsImage topics,
       ShardedImmutableMap<String, Map<String, String>> topicConfigs,
       ShardedImmutableMap<String, Map<String, String>> brokerConfigs,
@@ -37,6 +43,7 @@ public final class ClusterImage {
     this.clusterId = clusterId;
     this.controllerId = controllerId;
     this.brokers = brokers;
+    this.inactiveBrokers = inactiveBrokers;
     this.topics = topics;
     this.topicConfigs = topicConfigs;
     this.brokerConfigs = brokerConfigs;
@@ -51,6 +58,7 @@ public final class ClusterImage {
         clusterId,
         PartitionImage.NO_LEADER,
         Collections.emptySortedMap(),
+        InactiveBrokers.NONE,
         TopicsImage.empty(),
         ShardedImmutableMap.empty(),
         ShardedImmutableMap.empty(),
@@ -71,6 +79,15 @@ public final class ClusterImage {
   /** Returns the live brokers by ID. The same map instance is returned until a broker changes. */
   public SortedMap<Integer, BrokerImage> brokers() {
     return brokers;
+  }
+
+  public InactiveBrokers inactiveBrokers() {
+    return inactiveBrokers;
+  }
+
+  /** Returns whether the metadata comes from a KRaft metadata log. */
+  public boolean isKraft() {
+    return features.levels().containsKey(MetadataVersion.FEATURE_NAME);
   }
 
   /** Returns the live broker with this ID, or null. */
@@ -156,6 +173,65 @@ public final class ClusterImage {
         "groups/" + ConfigEntityNameSanitizer.sanitize(group), Map.of());
   }
 
+  /**
+   * Returns the config of any entity, which may be empty.
+   *
+   * @param path such as {@code topics/t}, {@code brokers/<default>} or {@code
+   *     users/alice/clients/app}
+   */
+  public Map<String, String> config(String path) {
+    ConfigPath parsed = ConfigPath.parse(path);
+    return switch (parsed.kind()) {
+      case TOPIC -> topicConfig(parsed.name());
+      case BROKER -> brokerConfig(parsed.name());
+      case USER -> userConfigs.getOrDefault(parsed.name(), Map.of());
+      case OTHER -> entityConfigs.getOrDefault(path, Map.of());
+    };
+  }
+
+  /** Returns the paths of all entities that have a {@link #config}. */
+  public Stream<String> configPaths() {
+    return Stream.of(
+            topicConfigs.keySet().stream().map(topic -> "topics/" + topic),
+            brokerConfigs.keySet().stream().map(broker -> "brokers/" + broker),
+            userConfigs.keySet().stream()
+                .map(user -> "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user)),
+            entityConfigs.keySet().stream())
+        .flatMap(paths -> paths);
+  }
+
+  /**
+   * Returns the topics and configs that differ from an earlier image. The time depends on their
+   * number.
+   */
+  public ClusterMetadataDelta changesSince(ClusterImage earlier) {
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
+    topics
+        .byName()
+        .forEachChangeSince(
+            earlier.topics.byName(),
+            (name, topic) -> {
+              if (topic == null) {
+                delta.removeTopic(name);
+              } else {
+                delta.putTopic(topic);
+              }
+            });
+    addChanges(topicConfigs, earlier.topicConfigs, delta.topicConfigs());
+    addChanges(brokerConfigs, earlier.brokerConfigs, delta.brokerConfigs());
+    addChanges(userConfigs, earlier.userConfigs, delta.userConfigs());
+    addChanges(entityConfigs, earlier.entityConfigs, delta.entityConfigs());
+    return delta;
+  }
+
+  private static void addChanges(
+      ShardedImmutableMap<String, Map<String, String>> configs,
+      ShardedImmutableMap<String, Map<String, String>> earlier,
+      Map<String, Map<String, String>> changes) {
+    configs.forEachChangeSince(
+        earlier, (entity, config) -> changes.put(entity, config == null ? Map.of() : config));
+  }
+
   /** Returns the finalized features. */
   public FinalizedFeatures features() {
     return features;
@@ -171,6 +247,7 @@ public final class ClusterImage {
         newBrokers == null || newBrokers.equals(brokers)
             ? brokers
             : Collections.unmodifiableSortedMap(new TreeMap<>(newBrokers)),
+        requireNonNullElse(delta.inactiveBrokers(), inactiveBrokers),
         topics.apply(delta),
         merge(topicConfigs, delta.topicConfigs()),
         merge(brokerConfigs, delta.brokerConfigs()),

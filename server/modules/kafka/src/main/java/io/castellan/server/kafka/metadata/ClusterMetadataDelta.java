@@ -22,10 +22,15 @@ public final class ClusterMetadataDelta {
   private @Nullable FinalizedFeatures features;
   private @Nullable SortedMap<Integer, BrokerImage> brokers;
   private @Nullable Integer controllerId;
+  private @Nullable InactiveBrokers inactiveBrokers;
 
   /** Replaces the set of live brokers. */
   public void setBrokers(Map<Integer, BrokerImage> live) {
     brokers = new TreeMap<>(live);
+  }
+
+  public void setInactiveBrokers(InactiveBrokers inactive) {
+    inactiveBrokers = inactive;
   }
 
   /** Sets the controller ID, or -1 for none. */
@@ -68,6 +73,17 @@ public final class ClusterMetadataDelta {
     entityConfigs.put(path, config);
   }
 
+  /** Replaces the config of any entity; see {@link ClusterImage#config}. */
+  public void putConfig(String path, Map<String, String> config) {
+    ConfigPath parsed = ConfigPath.parse(path);
+    switch (parsed.kind()) {
+      case TOPIC -> putTopicConfig(parsed.name(), config);
+      case BROKER -> putBrokerConfig(parsed.name(), config);
+      case USER -> putUserConfig(parsed.name(), config);
+      case OTHER -> putEntityConfig(path, config);
+    }
+  }
+
   /** Sets the finalized features. */
   public void setFeatures(FinalizedFeatures finalized) {
     features = finalized;
@@ -87,6 +103,9 @@ public final class ClusterMetadataDelta {
     if (later.brokers != null) {
       brokers = later.brokers;
     }
+    if (later.inactiveBrokers != null) {
+      inactiveBrokers = later.inactiveBrokers;
+    }
     if (later.controllerId != null) {
       controllerId = later.controllerId;
     }
@@ -101,6 +120,7 @@ public final class ClusterMetadataDelta {
         && entityConfigs.isEmpty()
         && features == null
         && brokers == null
+        && inactiveBrokers == null
         && controllerId == null;
   }
 
@@ -113,7 +133,7 @@ public final class ClusterMetadataDelta {
     return removedTopics;
   }
 
-  Map<String, Map<String, String>> topicConfigs() {
+  public Map<String, Map<String, String>> topicConfigs() {
     return topicConfigs;
   }
 
@@ -140,5 +160,9 @@ public final class ClusterMetadataDelta {
 
   @Nullable Integer controllerId() {
     return controllerId;
+  }
+
+  @Nullable InactiveBrokers inactiveBrokers() {
+    return inactiveBrokers;
   }
 }

@@ -11,6 +11,7 @@ import java.util.List;
  * @param partitionEpoch increases with every change of the leader or ISR
  * @param failedReplicas the replicas that are offline because their log directory failed, although
  *     their broker may be live
+ * @param details what only KRaft mode tells brokers
  */
 public record PartitionImage(
     int partition,
@@ -19,7 +20,8 @@ public record PartitionImage(
     List<Integer> replicas,
     List<Integer> isr,
     int partitionEpoch,
-    List<Integer> failedReplicas) {
+    List<Integer> failedReplicas,
+    ReplicaDetails details) {
   /** The leader ID of a partition without a leader. */
   public static final int NO_LEADER = -1;
 
@@ -38,5 +40,30 @@ public record PartitionImage(
       List<Integer> isr,
       int partitionEpoch) {
     this(partition, leader, leaderEpoch, replicas, isr, partitionEpoch, List.of());
+  }
+
+  /** Creates the metadata of a partition in ZooKeeper mode. */
+  public PartitionImage(
+      int partition,
+      int leader,
+      int leaderEpoch,
+      List<Integer> replicas,
+      List<Integer> isr,
+      int partitionEpoch,
+      List<Integer> failedReplicas) {
+    this(
+        partition,
+        leader,
+        leaderEpoch,
+        replicas,
+        isr,
+        partitionEpoch,
+        failedReplicas,
+        ReplicaDetails.NONE);
+  }
+
+  /** Returns the replicas with any ongoing reassignment, which only KRaft mode tells brokers. */
+  public ReplicaAssignment assignment() {
+    return new ReplicaAssignment(replicas, details.adding(), details.removing());
   }
 }

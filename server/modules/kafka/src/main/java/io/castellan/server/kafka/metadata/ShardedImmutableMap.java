@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * shards, and a changed copy shares all shards that it does not change. Changing one of 100,000
  * entries therefore copies about a hundred.
  */
-final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
+public final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
   private static final int SHARD_BITS = 10;
   private static final int SHARDS = 1 << SHARD_BITS;
 
@@ -34,7 +35,7 @@ final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
     this.size = size;
   }
 
-  static <K, V> ShardedImmutableMap<K, V> empty() {
+  public static <K, V> ShardedImmutableMap<K, V> empty() {
     return new ShardedImmutableMap<>(Collections.nCopies(SHARDS, Collections.emptyMap()), 0);
   }
 
@@ -89,14 +90,35 @@ final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
     }
   }
 
-  Editor<K, V> edit() {
+  /**
+   * Passes to the action each key that differs in an earlier version, with its value here or null.
+   */
+  void forEachChangeSince(ShardedImmutableMap<K, V> earlier, BiConsumer<K, @Nullable V> action) {
+    for (int index = 0; earlier.shards != shards && index < SHARDS; index++) {
+      Map<K, V> before = earlier.shards.get(index);
+      Map<K, V> after = shards.get(index);
+      if (before != after) {
+        before.keySet().stream()
+            .filter(key -> !after.containsKey(key))
+            .forEach(key -> action.accept(key, null));
+        after.forEach(
+            (key, value) -> {
+              if (before.get(key) != value) {
+                action.accept(key, value);
+              }
+            });
+      }
+    }
+  }
+
+  public Editor<K, V> edit() {
     return new Editor<>(this);
   }
 
   /**
    * Collects the changes for one new version of a map. It must not be used after {@link #build}.
    */
-  static final class Editor<K, V> {
+  public static final class Editor<K, V> {
     private final ShardedImmutableMap<K, V> base;
     private final BitSet copiedShards = new BitSet();
     private List<Map<K, V>> shards;
@@ -108,17 +130,17 @@ final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
       this.size = base.size;
     }
 
-    @Nullable V get(K key) {
+    public @Nullable V get(K key) {
       return shards.get(shardOf(key)).get(key);
     }
 
-    void put(K key, V value) {
+    public void put(K key, V value) {
       if (writableShard(key).put(key, value) == null) {
         size++;
       }
     }
 
-    void remove(K key) {
+    public void remove(K key) {
       if (get(key) != null) {
         writableShard(key).remove(key);
         size--;
@@ -126,7 +148,7 @@ final class ShardedImmutableMap<K, V> extends AbstractMap<K, V> {
     }
 
     /** Returns the new version, or the original instance if nothing was put or removed. */
-    ShardedImmutableMap<K, V> build() {
+    public ShardedImmutableMap<K, V> build() {
       return copiedShards.isEmpty() ? base : new ShardedImmutableMap<>(shards, size);
     }
 

@@ -34,6 +34,11 @@ public enum ClientQuotaType {
     return key;
   }
 
+  /** Returns whether the quota's values are integers. */
+  public boolean isWhole() {
+    return type != Double.class;
+  }
+
   /** Returns whether this quota applies to IP addresses rather than to users and clients. */
   public boolean isIpQuota() {
     return this == CONNECTION_CREATION_RATE;

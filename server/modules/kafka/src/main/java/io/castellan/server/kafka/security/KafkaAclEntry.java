@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.security;
 
 import io.castellan.server.auth.Principal;
+import java.util.Map;
 
 /**
  * One access control entry of a resource pattern.
@@ -31,8 +32,13 @@ public record KafkaAclEntry(
     return code == ALLOW;
   }
 
-  boolean appliesTo(String clientPrincipal, String clientHost) {
-    return (principal.equals(clientPrincipal) || principal.equals(WILDCARD_PRINCIPAL))
-        && (host.equals(clientHost) || host.equals(WILDCARD_HOST));
+  boolean appliesTo(String clientPrincipal, String clientHost, Map<String, AddressRange> ranges) {
+    if (!principal.equals(clientPrincipal) && !principal.equals(WILDCARD_PRINCIPAL)) {
+      return false;
+    }
+    AddressRange range = ranges.get(host);
+    return range == null
+        ? host.equals(clientHost) || host.equals(WILDCARD_HOST)
+        : range.contains(clientHost);
   }
 }

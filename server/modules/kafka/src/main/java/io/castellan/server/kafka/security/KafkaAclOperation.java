@@ -32,7 +32,9 @@ public enum KafkaAclOperation {
   /** Permission to create delegation tokens for a user. */
   CREATE_TOKENS(13, "CreateTokens"),
   /** Permission to describe a user's delegation tokens. */
-  DESCRIBE_TOKENS(14, "DescribeTokens");
+  DESCRIBE_TOKENS(14, "DescribeTokens"),
+  /** Take part in a two-phase commit (KIP-939). Only KRaft mode stores it. */
+  TWO_PHASE_COMMIT(15, "TwoPhaseCommit");
 
   private static final Set<KafkaAclOperation> IMPLIES_DESCRIBE =
       EnumSet.of(DESCRIBE, READ, WRITE, DELETE, ALTER);

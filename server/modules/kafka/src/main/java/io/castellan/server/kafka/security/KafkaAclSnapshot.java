@@ -22,6 +22,9 @@ public final class KafkaAclSnapshot {
   private final Set<Integer> prefixLengths = new HashSet<>();
   private final int longestPrefix;
 
+  /** The hosts that stand for a range of addresses. */
+  private final Map<String, AddressRange> ranges = new HashMap<>();
+
   private KafkaAclSnapshot(Map<ResourcePattern, Set<KafkaAclEntry>> acls) {
     this.acls = acls;
     for (ResourcePattern pattern : acls.keySet()) {
@@ -38,6 +41,19 @@ public final class KafkaAclSnapshot {
     acls.values().removeIf(Set::isEmpty);
     acls.replaceAll((pattern, entries) -> Set.copyOf(entries));
     return new KafkaAclSnapshot(acls);
+  }
+
+  /** Like {@link #of}, but a host in CIDR notation matches its range, as in KRaft mode. */
+  public static KafkaAclSnapshot withAddressRanges(
+      Map<ResourcePattern, Set<KafkaAclEntry>> aclsByPattern) {
+    KafkaAclSnapshot snapshot = of(aclsByPattern);
+    aclsByPattern
+        .values()
+        .forEach(
+            entries ->
+                entries.forEach(
+                    entry -> snapshot.ranges.computeIfAbsent(entry.host(), AddressRange::parse)));
+    return snapshot;
   }
 
   /** Returns all ACL entries by resource pattern. */
@@ -77,7 +93,7 @@ public final class KafkaAclSnapshot {
   }
 
   /** Combines the ACLs that cover one resource. A DENY overrides every ALLOW. */
-  private static final class AclEvaluator {
+  private final class AclEvaluator {
     private final String principal;
     private final String host;
     private final KafkaAclOperation operation;
@@ -97,7 +113,7 @@ public final class KafkaAclSnapshot {
       }
       for (KafkaAclEntry entry : entries) {
         hasAcls = true;
-        if (entry.appliesTo(principal, host)) {
+        if (entry.appliesTo(principal, host, ranges)) {
           allowed |= entry.allows() && entry.operation().allowImplies(operation);
           denied |= !entry.allows() && entry.operation().denyImplies(operation);
         }
@@ -124,7 +140,7 @@ public final class KafkaAclSnapshot {
         (pattern, entries) -> {
           if (pattern.type() == type) {
             for (KafkaAclEntry entry : entries) {
-              if (entry.appliesTo(principal, host)) {
+              if (entry.appliesTo(principal, host, ranges)) {
                 if (entry.allows() && entry.operation().allowImplies(operation)) {
                   allowed.add(pattern);
                 } else if (!entry.allows() && entry.operation().denyImplies(operation)) {
@@ -147,7 +163,7 @@ public final class KafkaAclSnapshot {
         .anyMatch(
             entry ->
                 !entry.allows()
-                    && entry.appliesTo(principal, host)
+                    && entry.appliesTo(principal, host, ranges)
                     && entry.operation().denyImplies(operation));
   }
 

@@ -7,6 +7,7 @@ import io.castellan.server.kafka.security.ResourcePattern;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /** The cluster's ACLs. Thread-safe. */
 public interface AclStore {
@@ -21,4 +22,9 @@ public interface AclStore {
    */
   void update(
       ResourcePattern pattern, UnaryOperator<Set<KafkaAclEntry>> updater, Consumer<ErrorCode> done);
+
+  /** Returns why the store cannot hold an ACL, or null if it can. */
+  default @Nullable String refusal(ResourcePattern pattern, KafkaAclEntry entry) {
+    return null;
+  }
 }

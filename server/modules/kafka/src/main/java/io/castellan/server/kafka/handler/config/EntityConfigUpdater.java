@@ -4,8 +4,6 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.store.ConfigStore;
 import java.util.HashSet;
 import java.util.Map;
@@ -25,9 +23,7 @@ public final class EntityConfigUpdater {
   private static final Logger log = LoggerFactory.getLogger(EntityConfigUpdater.class);
 
   private static final long VISIBLE_WITHIN_MS = 1000;
-  private static final String TOPICS = "topics/";
-  private static final String BROKERS = "brokers/";
-  private static final String USERS = "users/";
+
   private static final KafkaAdminApiError SUCCESS = new KafkaAdminApiError(ErrorCode.NONE, null);
 
   private final MetadataCache metadataCache;
@@ -73,7 +69,8 @@ public final class EntityConfigUpdater {
    * client's next request sees it.
    */
   public void apply(Change change, boolean validateOnly, Consumer<KafkaAdminApiError> done) {
-    if ((path + "/").contains("/./") || (path + "/").contains("/../")) {
+    if (!metadataCache.image().isKraft()
+        && ((path + "/").contains("/./") || (path + "/").contains("/../"))) {
       done.accept(
           new KafkaAdminApiError(
               ErrorCode.INVALID_REQUEST,
@@ -123,7 +120,7 @@ public final class EntityConfigUpdater {
         error -> {
           if (error == ErrorCode.NONE) {
             metadataCache.awaitImage(
-                current -> reflectsChange(configInImage(current), stored.config(), after),
+                current -> reflectsChange(current.config(path), stored.config(), after),
                 VISIBLE_WITHIN_MS,
                 current -> done.accept(SUCCESS),
                 () -> done.accept(SUCCESS));
@@ -146,21 +143,5 @@ public final class EntityConfigUpdater {
             name ->
                 Objects.equals(before.get(name), after.get(name))
                     || Objects.equals(visible.get(name), after.get(name)));
-  }
-
-  private Map<String, String> configInImage(ClusterImage current) {
-    if (path.startsWith(TOPICS)) {
-      return current.topicConfig(path.substring(TOPICS.length()));
-    }
-    if (path.startsWith(BROKERS)) {
-      return current.brokerConfig(path.substring(BROKERS.length()));
-    }
-    return path.startsWith(USERS) && path.indexOf('/', USERS.length()) < 0
-        ? current
-            .userConfigs()
-            .getOrDefault(
-                ConfigEntityNameSanitizer.desanitizeQuotaEntity(path.substring(USERS.length())),
-                Map.of())
-        : current.entityConfigs().getOrDefault(path, Map.of());
   }
 }

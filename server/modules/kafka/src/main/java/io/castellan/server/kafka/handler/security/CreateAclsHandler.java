@@ -67,10 +67,14 @@ public final class CreateAclsHandler
               ErrorCode.SECURITY_DISABLED, KafkaAclErrorMessages.NO_AUTHORIZER);
         }
         KafkaAclEntry entry = toAclEntry(creations.get(i));
+        ResourcePattern pattern = toResourcePattern(creations.get(i));
+        String refusal = store.refusal(pattern, entry);
+        if (refusal != null) {
+          throw new InvalidAdminRequestException(ErrorCode.INVALID_REQUEST, refusal);
+        }
         Addition addition =
             additions.computeIfAbsent(
-                toResourcePattern(creations.get(i)),
-                key -> new Addition(new ArrayList<>(), new ArrayList<>()));
+                pattern, key -> new Addition(new ArrayList<>(), new ArrayList<>()));
         addition.entries.add(entry);
         addition.resultIndexes.add(i);
       } catch (InvalidAdminRequestException e) {
@@ -122,12 +126,7 @@ public final class CreateAclsHandler
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST, "Invalid empty resource name");
     }
-    if (creation.resourceName().contains("/")) {
-      throw new InvalidAdminRequestException(
-          ErrorCode.INVALID_REQUEST,
-          "The resource name of an ACL cannot contain a slash, because it is stored as the name of a"
-              + " znode. Use a prefixed pattern that ends before the slash.");
-    }
+
     return new ResourcePattern(type, creation.resourceName(), patternType == PREFIXED);
   }
 

@@ -423,6 +423,17 @@ public final class ZkAclStore implements AclStore {
   }
 
   @Override
+  public @Nullable String refusal(ResourcePattern pattern, KafkaAclEntry entry) {
+    if (entry.operation() == KafkaAclOperation.TWO_PHASE_COMMIT) {
+      return "The ACL has an unknown operation or permission type.";
+    }
+    return pattern.name().contains("/")
+        ? "The resource name of an ACL cannot contain a slash, because it is stored as the name of a"
+            + " znode. Use a prefixed pattern that ends before the slash."
+        : null;
+  }
+
+  @Override
   public void update(
       ResourcePattern pattern,
       UnaryOperator<Set<KafkaAclEntry>> updater,

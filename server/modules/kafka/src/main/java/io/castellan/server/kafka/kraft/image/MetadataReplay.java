@@ -1,0 +1,114 @@
+package io.castellan.server.kafka.kraft.image;
+
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.metadata.AbortTransactionRecord;
+import io.castellan.kafka.protocol.metadata.BeginTransactionRecord;
+import io.castellan.kafka.protocol.metadata.EndTransactionRecord;
+import io.castellan.kafka.protocol.metadata.MetadataRecord;
+import io.castellan.kafka.protocol.metadata.VersionedRecord;
+import io.netty.buffer.Unpooled;
+import java.util.Iterator;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Builds images from a snapshot and the batches after it. The records of a metadata transaction
+ * (KIP-868) take effect together at its end. Not thread-safe.
+ */
+public final class MetadataReplay {
+  private MetadataImage image;
+  private @Nullable MetadataEditor editor;
+  private long offset = -1;
+  private boolean inTransaction;
+
+  public MetadataReplay(String clusterId) {
+    image = MetadataImage.empty(clusterId);
+  }
+
+  /**
+   * Replaces the state with a snapshot.
+   *
+   * @throws IllegalStateException if a record is not understood
+   */
+  public void loadSnapshot(long endOffset, Iterator<byte[]> values) {
+    MetadataEditor loaded = new MetadataEditor(MetadataImage.empty(image.cluster().clusterId()));
+    while (values.hasNext()) {
+      byte[] value = values.next();
+      try {
+        loaded.replay(decode(value));
+      } catch (DecodeException | IllegalArgumentException e) {
+        throw unknown("in the snapshot that ends at offset " + endOffset, e);
+      }
+    }
+    offset = endOffset - 1;
+    image = loaded.build(offset);
+    editor = null;
+    inTransaction = false;
+  }
+
+  /**
+   * Applies a batch, which has no values if it is a control batch.
+   *
+   * @throws IllegalStateException if a record is not understood
+   */
+  public void apply(long baseOffset, long lastOffset, List<byte[]> values) {
+    for (int i = 0; i < values.size(); i++) {
+      try {
+        apply(decode(values.get(i)));
+      } catch (DecodeException | IllegalArgumentException e) {
+        throw unknown("at offset " + (baseOffset + i), e);
+      }
+      offset = baseOffset + i;
+    }
+    offset = lastOffset;
+  }
+
+  private void apply(MetadataRecord record) {
+    if (record instanceof BeginTransactionRecord) {
+      image = image();
+      inTransaction = true;
+    } else if (record instanceof EndTransactionRecord) {
+      inTransaction = false;
+    } else if (record instanceof AbortTransactionRecord) {
+      inTransaction = false;
+      editor = null;
+    } else {
+      editor().replay(record);
+    }
+  }
+
+  private MetadataEditor editor() {
+    if (editor == null) {
+      editor = new MetadataEditor(image);
+    }
+    return editor;
+  }
+
+  private static MetadataRecord decode(byte[] value) {
+    return VersionedRecord.decode(Unpooled.wrappedBuffer(value)).record();
+  }
+
+  private static IllegalStateException unknown(String place, RuntimeException cause) {
+    return new IllegalStateException(
+        "Cannot replay the metadata record "
+            + place
+            + ": "
+            + cause.getMessage()
+            + ". If a newer Apache Kafka wrote it, run that on this node or upgrade Castellan",
+        cause);
+  }
+
+  /** Returns whether the last record is inside a metadata transaction. */
+  public boolean isInTransaction() {
+    return inTransaction;
+  }
+
+  /** Returns the state after the records so far, without those of an open transaction. */
+  public MetadataImage image() {
+    if (!inTransaction && offset != image.offset()) {
+      image = editor().build(offset);
+      editor = null;
+    }
+    return image;
+  }
+}

@@ -1,0 +1,40 @@
+package io.castellan.server.kafka.kraft.image;
+
+import io.castellan.kafka.protocol.metadata.DelegationTokenRecord;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.kafka.security.DelegationToken;
+
+/** Converts between delegation tokens and their records. */
+public final class TokenRecords {
+  private TokenRecords() {}
+
+  public static DelegationTokenRecord record(DelegationToken token) {
+    return new DelegationTokenRecord(
+        token.owner().toString(),
+        token.requester().toString(),
+        token.renewers().stream().map(Principal::toString).toList(),
+        token.issuedMs(),
+        token.maxMs(),
+        token.expiryMs(),
+        token.id());
+  }
+
+  static DelegationToken token(DelegationTokenRecord record) {
+    return new DelegationToken(
+        record.tokenId(),
+        principal(record.owner()),
+        principal(record.requester()),
+        record.renewers().stream().map(TokenRecords::principal).toList(),
+        record.issueTimestamp(),
+        record.maxTimestamp(),
+        record.expirationTimestamp());
+  }
+
+  private static Principal principal(String text) {
+    int colon = text.indexOf(':');
+    if (colon < 0) {
+      throw new IllegalArgumentException("a delegation token's principal has no type: " + text);
+    }
+    return new Principal(text.substring(0, colon), text.substring(colon + 1));
+  }
+}
