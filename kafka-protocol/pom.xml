@@ -81,6 +81,16 @@
       <artifactId>kafka-share-coordinator</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-metadata</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-server-common</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

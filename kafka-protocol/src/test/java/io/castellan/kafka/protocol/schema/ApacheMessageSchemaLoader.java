@@ -87,7 +87,12 @@ final class ApacheMessageSchemaLoader {
    * versions of it.
    */
   @Nullable Map<String, Object> schema(String message) {
-    try (InputStream in = loader.getResourceAsStream("common/message/" + message + ".json")) {
+    return schemaAt("common/message/" + message + ".json");
+  }
+
+  /** Like {@link #schema}, for any resource. */
+  @Nullable Map<String, Object> schemaAt(String resource) {
+    try (InputStream in = loader.getResourceAsStream(resource)) {
       if (in == null) {
         return null;
       }

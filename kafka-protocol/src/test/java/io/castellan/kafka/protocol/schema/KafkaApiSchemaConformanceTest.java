@@ -24,7 +24,15 @@ class KafkaApiSchemaConformanceTest {
    * name.
    */
   private static final Map<String, String> RENAMED =
-      Map.of("TxnOffsetCommitRequest.generationId", "generationIdOrMemberEpoch");
+      Map.of(
+          "TxnOffsetCommitRequest.generationId",
+          "generationIdOrMemberEpoch",
+          "VoteRequest.candidateEpoch",
+          "replicaEpoch",
+          "VoteRequest.candidateId",
+          "replicaId",
+          "VoteRequest.candidateDirectoryId",
+          "replicaDirectoryId");
 
   @Test
   void allFieldsMatchLatestApacheKafkaSchemas() {
