@@ -8,6 +8,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kraft.FirstStart;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -108,11 +109,14 @@ public final class Node implements AutoCloseable {
       amqpIsDown = () -> !amqp.isRunning();
       managementApi = amqp::callApi;
     }
-    String defaultListener =
-        haltsOnFailure ? System.getProperty(ConsoleService.DEFAULT_LISTENER_PROPERTY) : null;
     console =
         new ConsoleService(
-            config, defaultListener, this::broker, zooKeeper, amqpIsDown, managementApi);
+            config,
+            defaultListener(haltsOnFailure),
+            this::broker,
+            zooKeeper,
+            amqpIsDown,
+            managementApi);
   }
 
   private <T extends Service> T add(T server) {
@@ -148,7 +152,7 @@ public final class Node implements AutoCloseable {
 
   /** The application's own {@code RABBITMQ_*} variables are about another server. */
   private static Node startEmbedded(ServerConfig config) throws Exception {
-    return new Node(config.withBrokersAmqp(Map.of(), false), false).startOrClose();
+    return new Node(prepared(config.withBrokersAmqp(Map.of(), false), false), false).startOrClose();
   }
 
   /**
@@ -156,7 +160,30 @@ public final class Node implements AutoCloseable {
    * 1. Use it when the process runs nothing but this node.
    */
   static Node startHaltingOnFailure(ServerConfig config) throws Exception {
-    return new Node(config, true).startOrClose();
+    return new Node(prepared(config, true), true).startOrClose();
+  }
+
+  /** Formats a KRaft node's empty directories, which also decides which services it has. */
+  private static ServerConfig prepared(ServerConfig config, boolean ownsProcess) throws Exception {
+    KraftConfig kraft = config.kraft();
+    if (kraft == null || kraft.raft() == null) {
+      return config;
+    }
+    try (Closer waiting = new Closer()) {
+      FirstStart first = new FirstStart(kraft);
+      if (first.asksControllers()) {
+        // The wait has no limit, so health checks must be answered meanwhile.
+        prepareNativeLibraries(null, config.broker());
+        waiting.add(ConsoleService.withoutServers(config, defaultListener(ownsProcess))).start();
+      }
+      return config.withKraft(first.prepare());
+    } catch (IOException | StorageException e) {
+      throw new StartException(e);
+    }
+  }
+
+  private static @Nullable String defaultListener(boolean ownsProcess) {
+    return ownsProcess ? System.getProperty(ConsoleService.DEFAULT_LISTENER_PROPERTY) : null;
   }
 
   private Node startOrClose() throws Exception {

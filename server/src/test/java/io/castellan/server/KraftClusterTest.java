@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.config.kraft.KraftMetaProperties;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -173,6 +175,33 @@ class KraftClusterTest {
         // Among voters with the same data, the one with the highest id is elected.
         assertEquals(2, admin.describeMetadataQuorum().quorumInfo().get().leaderId());
       }
+    }
+  }
+
+  @Test
+  void emptyAndNewlyFormattedNodesFindOutThatTheControllersRunTheEnsemble() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 1, 2)) {
+      Map<String, String> raft = Map.of(KraftConfig.QUORUM_TYPE, "raft");
+      cluster.define(1, "controller", Map.of("cluster.id", CLUSTER_ID));
+      cluster.define(2, "controller", raft);
+      cluster.define(3, "broker", raft);
+      cluster.define(4, "broker", raft);
+      cluster.format(2, "-t", CLUSTER_ID);
+      cluster.format(4, "-t", "another-cluster");
+
+      cluster.start(3, 2, 1);
+
+      for (int id : List.of(2, 3)) {
+        assertEquals("castellan-1", KraftMetaProperties.read(cluster.logDir(id)).version());
+        assertTrue(Files.notExists(cluster.logDir(id).resolve("__cluster_metadata-0")));
+      }
+      try (Admin admin = cluster.admin()) {
+        assertEquals(CLUSTER_ID, admin.describeCluster().clusterId().get());
+      }
+      String message =
+          requireNonNull(assertThrows(ConfigException.class, () -> cluster.start(4)).getMessage());
+      assertTrue(message.contains("cluster id another-cluster"), message);
+      assertEquals("1", KraftMetaProperties.read(cluster.logDir(4)).version());
     }
   }
 

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -108,9 +109,9 @@ class KraftControllerListenerSecurityTest {
       cluster.define(3, "broker", plain("alice", "alice-secret"));
       cluster.define(4, "broker", plain("node", "wrong"));
       // A broker needs no key store to connect to the controllers.
-      cluster
-          .define(5, "broker", plain("node", "node-secret"))
-          .remove(PREFIX + "ssl.keystore.location");
+      Map<String, String> broker = cluster.define(5, "broker", plain("node", "node-secret"));
+      broker.remove(PREFIX + "ssl.keystore.location");
+      broker.put(KraftConfig.QUORUM_TYPE, "raft"); // So that it asks the controllers.
       cluster.start(1, 2);
 
       for (String service : SERVICES) {
@@ -120,6 +121,9 @@ class KraftControllerListenerSecurityTest {
       }
       assertCannotJoin(cluster, 3, "User:alice is not authorized");
       assertCannotJoin(cluster, 4, "invalid credentials");
+
+      cluster.define(6, "broker", plain("node", "wrong")).put(KraftConfig.QUORUM_TYPE, "raft");
+      assertCannotJoin(cluster, 6, "invalid credentials");
 
       cluster.start(5);
       try (Admin admin = cluster.admin()) {

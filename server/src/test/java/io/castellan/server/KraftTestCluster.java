@@ -64,6 +64,7 @@ final class KraftTestCluster implements AutoCloseable {
             .collect(Collectors.joining(",")));
     config.put("log.dirs", logDir(id).toString());
     config.put("controlled.shutdown.enable", "false");
+    config.put(KraftConfig.QUORUM_TYPE, "zookeeper");
     config.putAll(extra);
     configs.put(id, config);
     return config;

@@ -66,14 +66,10 @@ final class ControllerListener {
   /** Binds a port, which accepts nothing until {@link ServerSocketListener#accept} is called. */
   ServerSocketListener bind(NettyTransport transport, Endpoint endpoint, ListenerAuthConfig auth)
       throws IOException {
-    return ServerSocketListener.bindPaused(
+    return bind(
         transport,
-        endpoint.host().isEmpty()
-            ? new InetSocketAddress(endpoint.port())
-            : new InetSocketAddress(endpoint.host(), endpoint.port()),
-        ServerSocketListener.SocketOptions.DEFAULT,
-        ConnectionAcceptThrottle.QUORUM,
-        new ChannelInitializer<Channel>() {
+        endpoint,
+        new ChannelInitializer<>() {
           @Override
           protected void initChannel(Channel channel) {
             ControllerAuthHandler authentication =
@@ -81,6 +77,19 @@ final class ControllerListener {
             channel.pipeline().addLast(new HelloHandler(authentication));
           }
         });
+  }
+
+  static ServerSocketListener bind(
+      NettyTransport transport, Endpoint endpoint, ChannelInitializer<Channel> initializer)
+      throws IOException {
+    return ServerSocketListener.bindPaused(
+        transport,
+        endpoint.host().isEmpty()
+            ? new InetSocketAddress(endpoint.port())
+            : new InetSocketAddress(endpoint.host(), endpoint.port()),
+        ServerSocketListener.SocketOptions.DEFAULT,
+        ConnectionAcceptThrottle.QUORUM,
+        initializer);
   }
 
   private @Nullable String rejection(
@@ -188,7 +197,7 @@ final class ControllerListener {
     }
   }
 
-  private static Future<?> closeAfter(Channel channel, long delayMs) {
+  static Future<?> closeAfter(Channel channel, long delayMs) {
     Runnable close = channel::close;
     return channel.eventLoop().schedule(close, delayMs, TimeUnit.MILLISECONDS);
   }

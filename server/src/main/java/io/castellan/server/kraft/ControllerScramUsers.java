@@ -2,6 +2,7 @@ package io.castellan.server.kraft;
 
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.InitialScramUsers;
+import io.castellan.server.config.Settings;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
@@ -9,6 +10,7 @@ import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.Znode;
 import java.security.SecureRandom;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
@@ -35,16 +37,26 @@ final class ControllerScramUsers {
   static Map<String, Map<String, String>> initialCredentials(KraftConfig config) {
     Map<String, Map<String, String>> users =
         KraftStorageFileWriter.readScramCredentials(config.directories());
-    String listed = config.settings().originals().get(InitialScramUsers.KEY);
+    Settings settings = config.settings();
     ScramHash hash =
-        ScramHash.forMechanismName(config.settings().getText("sasl.mechanism.controller.protocol"));
-    if (listed != null && hash != null) {
+        ScramHash.forMechanismName(settings.getText("sasl.mechanism.controller.protocol"));
+    return withListedUsers(users, settings, hash == null ? List.of() : List.of(hash));
+  }
+
+  /** Adds those credentials of {@code castellan.initial.scram.users} that {@code users} lacks. */
+  static Map<String, Map<String, String>> withListedUsers(
+      Map<String, Map<String, String>> users, Settings settings, List<ScramHash> hashes) {
+    String listed = settings.originals().get(InitialScramUsers.KEY);
+    if (listed == null) {
+      return users;
+    }
+    for (ScramHash hash : hashes) {
       InitialScramUsers.parse(listed)
           .forEach(
               (user, password) ->
                   users
                       .computeIfAbsent(user, name -> new TreeMap<>())
-                      .putIfAbsent(hash.mechanism(), credential(hash, password)));
+                      .computeIfAbsent(hash.mechanism(), mechanism -> credential(hash, password)));
     }
     return users;
   }

@@ -27,8 +27,7 @@ record KraftClusterIdentity(String clusterId, String metadataId, String voterIds
    */
   @Nullable String conflictWith(KraftClusterIdentity node) {
     if (differ(clusterId, node.clusterId)) {
-      return "the node has the cluster id %s, but the controller has %s. Use the same CLUSTER_ID, or the same id in kafka-storage.sh format, for all nodes"
-          .formatted(node.clusterId, clusterId);
+      return foreignId(node.clusterId, clusterId);
     }
     if (differ(metadataId, node.metadataId)) {
       return "the node's data belongs to another cluster with the same id, as happens if the"
@@ -40,6 +39,11 @@ record KraftClusterIdentity(String clusterId, String metadataId, String voterIds
           .formatted(node.voterIds, voterIds);
     }
     return null;
+  }
+
+  static String foreignId(String ofNode, String ofController) {
+    return "the node has the cluster id %s, but the controller has %s. Use the same CLUSTER_ID, or the same id in kafka-storage.sh format, for all nodes"
+        .formatted(ofNode, ofController);
   }
 
   private static boolean differ(String first, String second) {

@@ -3,6 +3,7 @@ package io.castellan.server.kraft;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.server.kafka.format.DirectoryFormatter;
 import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
@@ -18,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes a KRaft-mode node's storage files, such as {@code meta.properties}. Used by {@code
- * kafka-storage.sh format} and at the node's first start.
+ * Writes the storage files of a node on the embedded ensemble, such as {@code meta.properties}.
+ * Used by {@code kafka-storage.sh format} and at the node's first start.
  */
 final class KraftStorageFileWriter {
   private static final Logger log = LoggerFactory.getLogger(KraftStorageFileWriter.class);
@@ -33,12 +34,6 @@ final class KraftStorageFileWriter {
   private static final int SCRAM_FIELDS = 3;
 
   private KraftStorageFileWriter() {}
-
-  /** Durably writes {@code meta.properties}, creating the directory if necessary. */
-  static void writeMeta(Path directory, KraftMetaProperties meta) {
-    DurableFileOps.createDirectory(directory);
-    new CheckpointFile(directory.resolve(KraftMetaProperties.FILE)).write(meta.text());
-  }
 
   /**
    * Records the identity of the joined cluster in the {@code meta.properties} of each of the node's
@@ -56,7 +51,7 @@ final class KraftStorageFileWriter {
                 cluster.metadataId(),
                 config.node().isController() ? config.voters() : List.of());
         if (!meta.equals(stored)) {
-          writeMeta(directory, meta);
+          DirectoryFormatter.writeMeta(directory, meta);
         }
       } catch (StorageException e) {
         if (directory.equals(directories.metadataDir())) {

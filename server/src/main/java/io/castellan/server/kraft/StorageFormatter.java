@@ -1,80 +1,180 @@
 package io.castellan.server.kraft;
 
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.metadata.Feature;
+import io.castellan.kafka.protocol.metadata.MetadataRecordType;
+import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.config.kraft.KraftProperties;
 import io.castellan.server.config.kraft.QuorumVoter;
+import io.castellan.server.kafka.common.UuidGenerator;
+import io.castellan.server.kafka.format.BootstrapRecords;
+import io.castellan.server.kafka.format.DirectoryFormatter;
+import io.castellan.server.kafka.raft.SnapshotFile;
+import io.castellan.server.kafka.raft.core.ReplicaKey;
+import io.castellan.server.kafka.raft.core.Voter;
+import io.castellan.server.kafka.raft.core.VoterSet;
 import io.castellan.server.kraft.StorageToolOptions.Option;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The {@code format} command of {@code kafka-storage.sh}. It validates everything before it writes.
  */
 final class StorageFormatter {
-  /** The last production {@code metadata.version} of each Apache Kafka release, oldest first. */
-  private static final List<String> METADATA_VERSIONS =
-      List.of(
-          "3.3-IV3", "3.4-IV0", "3.5-IV2", "3.6-IV2", "3.7-IV4", "3.8-IV0", "3.9-IV0", "4.0-IV3",
-          "4.1-IV1", "4.2-IV1", "4.3-IV0", "4.4-IV2");
-
   private final KraftProperties node;
+  private final Settings settings;
   private final StorageToolOptions options;
+  private final String clusterId;
+  private final FeatureOptions features;
+  private final Map<String, Map<String, String>> scram;
 
+  /**
+   * The voters that {@code --standalone} or {@code --initial-controllers} names, with their
+   * directory ids. An id that was left out is zero.
+   */
+  private final Map<QuorumVoter, Uuid> initial;
+
+  /**
+   * Reads the options.
+   *
+   * @throws ConfigException if one is invalid
+   */
   StorageFormatter(KraftProperties node, StorageToolOptions options) {
     this.node = node;
+    this.settings = node.listeners().config();
     this.options = options;
+    this.clusterId =
+        KraftMetaProperties.checkClusterId("--cluster-id", options.required(Option.CLUSTER_ID));
+    this.features = FeatureOptions.of(options);
+    this.initial = initialVoters();
+    this.scram = ScramOptionParser.parse(options.all(Option.ADD_SCRAM));
   }
 
   /**
    * Formats the directories that are not formatted yet.
    *
-   * @throws ConfigException if an option is invalid or a directory cannot be formatted
+   * @throws ConfigException if the options conflict or a directory cannot be formatted
    */
   void format(PrintStream out, PrintStream err) {
-    String clusterId =
-        KraftMetaProperties.checkClusterId("--cluster-id", options.required(Option.CLUSTER_ID));
-    String metadataVersion = metadataVersion(options.optional(Option.RELEASE_VERSION));
-    List<QuorumVoter> voters = voters();
-    Map<String, Map<String, String>> scram = ScramOptionParser.parse(options.all(Option.ADD_SCRAM));
     KraftDataDirectoryContents directories = KraftDataDirectoryContents.inspect(node);
-    List<Path> unformatted = unformatted(directories, clusterId);
+    List<Path> unformatted = unformatted(directories);
     if (unformatted.isEmpty()) {
       out.println("All of the log directories are already formatted.");
-      return;
+    } else if (KraftConfig.usesRaft(settings, directories)) {
+      formatForRaft(unformatted, out);
+    } else {
+      formatForEnsemble(directories, unformatted, out, err);
+    }
+  }
+
+  private void formatForRaft(List<Path> unformatted, PrintStream out) {
+    SnapshotFile.Header quorum = quorum();
+    if (!features.version().allows(MetadataRecordType.USER_SCRAM_CREDENTIAL)) {
+      if (!scram.isEmpty()) {
+        throw new ConfigException("SCRAM is only supported in metadata.version 3.5-IV2 or later.");
+      }
+    } else if (node.isController()) {
+      var unused =
+          ControllerScramUsers.withListedUsers(scram, settings, List.of(ScramHash.values()));
+    }
+    Voter self = quorum.voters().get(node.nodeId());
+    for (Path directory : unformatted) {
+      announce(directory, self != null, out);
+      Uuid id = UuidGenerator.next();
+      if (node.isController() && directory.equals(node.metadataDir())) {
+        id = self == null ? id : self.key().directoryId();
+        DirectoryFormatter.writeBootstrap(
+            directory, BootstrapRecords.of(features.version(), features.levels(), scram), quorum);
+      }
+      DirectoryFormatter.writeMeta(
+          directory, KraftMetaProperties.ofRaft(node.nodeId(), clusterId, id));
+    }
+  }
+
+  private SnapshotFile.Header quorum() {
+    boolean dynamic = node.voters().isEmpty();
+    Short level = features.levels().get(Feature.KRAFT_VERSION);
+    if (level != null && (level > 0) != dynamic) {
+      throw new ConfigException(
+          "Cannot set kraft.version to %d if controller.quorum.voters is %s. Remove the --feature flag for kraft.version."
+              .formatted(level, dynamic ? "empty" : "set"));
+    }
+    if (!dynamic || !node.isController()) {
+      return SnapshotFile.Header.STATIC;
+    }
+    if (initial.containsValue(Uuid.ZERO)) {
+      throw new ConfigException(
+          "--initial-controllers needs a directory id for each controller, as in 1@host1:9093:JEXY6aqzQY-32P5TStzaFg. Generate them with kafka-storage.sh random-uuid, and give every controller the same list.");
+    }
+    return dynamicQuorum(node, initial);
+  }
+
+  /** Returns the snapshot header that founds a quorum of these voters and directory ids. */
+  static SnapshotFile.Header dynamicQuorum(KraftProperties node, Map<QuorumVoter, Uuid> voters) {
+    int level = Feature.KRAFT_VERSION.maxLevel();
+    String listener = node.listeners().names().get(0);
+    List<Voter> members = new ArrayList<>();
+    voters.forEach(
+        (voter, id) ->
+            members.add(
+                new Voter(
+                    new ReplicaKey(voter.id(), id), Map.of(listener, voter.address()), 0, level)));
+    members.sort(Comparator.comparingInt(Voter::id));
+    return new SnapshotFile.Header(0, level, new VoterSet(members));
+  }
+
+  private void formatForEnsemble(
+      KraftDataDirectoryContents directories,
+      List<Path> unformatted,
+      PrintStream out,
+      PrintStream err) {
+    List<QuorumVoter> voters = node.voters().isEmpty() ? sortedVoters() : node.voters();
+    if (node.isController() && !QuorumVoter.ids(voters).contains(node.nodeId())) {
+      throw new ConfigException(
+          "A controller cannot join a running quorum of the embedded ensemble. Name it in controller.quorum.voters or --initial-controllers, or use --standalone.");
     }
     if (options.has(Option.RELEASE_VERSION) || options.has(Option.FEATURE)) {
       err.println(
-          "--release-version and --feature have no effect. Use kafka-features.sh to change a"
-              + " feature level once the cluster runs.");
+          "--release-version and --feature have no effect on the embedded ensemble. Use kafka-features.sh to change a feature level once the cluster runs.");
     }
     if (!scram.isEmpty() && node.isController() && unformatted.contains(node.metadataDir())) {
       KraftStorageFileWriter.writeScramCredentials(directories, scram);
     }
     KraftMetaProperties meta =
-        KraftMetaProperties.NONE.ownedBy(node.nodeId(), clusterId, null, voters);
+        KraftMetaProperties.NONE.ownedBy(
+            node.nodeId(), clusterId, null, node.isController() ? voters : List.of());
     for (Path directory : unformatted) {
-      out.println(
-          "Formatting %s directory %s with metadata.version %s."
-              .formatted(kind(directory), directory, metadataVersion));
-      KraftStorageFileWriter.writeMeta(directory, meta);
+      announce(directory, node.isController() && node.voters().isEmpty(), out);
+      DirectoryFormatter.writeMeta(directory, meta);
     }
   }
 
-  private String kind(Path directory) {
-    if (!directory.equals(node.metadataDir())) {
-      return "data";
-    }
-    return node.isController() && node.voters().isEmpty() ? "dynamic metadata voter" : "metadata";
+  private List<QuorumVoter> sortedVoters() {
+    return initial.keySet().stream().sorted(Comparator.comparingInt(QuorumVoter::id)).toList();
   }
 
-  private List<Path> unformatted(KraftDataDirectoryContents directories, String clusterId) {
+  private void announce(Path directory, boolean isDynamicVoter, PrintStream out) {
+    String metadata = isDynamicVoter ? "dynamic metadata voter" : "metadata";
+    out.println(
+        "Formatting %s directory %s with metadata.version %s."
+            .formatted(
+                directory.equals(node.metadataDir()) ? metadata : "data",
+                directory,
+                features.version()));
+  }
+
+  private List<Path> unformatted(KraftDataDirectoryContents directories) {
     List<Path> unformatted = new ArrayList<>();
     for (Path directory : node.directories()) {
       KraftMetaProperties meta = directories.contents().get(directory);
@@ -99,71 +199,50 @@ final class StorageFormatter {
     return unformatted;
   }
 
-  /**
-   * Returns the quorum voters to write to {@code meta.properties}. The list is empty on a
-   * broker-only node.
-   */
-  private List<QuorumVoter> voters() {
-    if (Stream.of(Option.STANDALONE, Option.INITIAL_CONTROLLERS, Option.NO_INITIAL_CONTROLLERS)
+  private Map<QuorumVoter, Uuid> initialVoters() {
+    long given =
+        Stream.of(Option.STANDALONE, Option.INITIAL_CONTROLLERS, Option.NO_INITIAL_CONTROLLERS)
             .filter(options::has)
-            .count()
-        > 1) {
+            .count();
+    if (given > 1) {
       throw StorageToolOptions.usageError(
           "use only one of --standalone, --initial-controllers and --no-initial-controllers");
     }
-    String initial = options.optional(Option.INITIAL_CONTROLLERS);
-    if (initial == null && !options.has(Option.STANDALONE)) {
-      if (node.isController() && node.voters().isEmpty()) {
-        throw new ConfigException(
-            "Because controller.quorum.voters is not set on this controller, you must specify one"
-                + " of the following: --standalone or --initial-controllers. A controller cannot"
-                + " join a running quorum, so --no-initial-controllers is only for brokers.");
+    if (given == 0 && node.isController() && node.voters().isEmpty()) {
+      throw new ConfigException(
+          "Because controller.quorum.voters is not set on this controller, you must specify one of the following: --standalone, --initial-controllers, or --no-initial-controllers.");
+    }
+    String list = options.optional(Option.INITIAL_CONTROLLERS);
+    Map<QuorumVoter, Uuid> voters = list == null ? Map.of() : parseControllers(list);
+    if (options.has(Option.STANDALONE)) {
+      if (!node.isController()) {
+        throw new ConfigException("You can only use --standalone on a controller.");
       }
-      return node.isController() ? node.voters() : List.of();
+      voters = Map.of(node.self(), UuidGenerator.next());
     }
-    if (!node.isController()) {
+    // Apache Kafka 3.9 accepts both, so scripts give both. The static voters then apply.
+    List<Integer> ids = voters.keySet().stream().map(QuorumVoter::id).sorted().toList();
+    if (!ids.isEmpty() && !node.voters().isEmpty() && !ids.equals(QuorumVoter.ids(node.voters()))) {
       throw new ConfigException(
-          "You can only use --standalone or --initial-controllers on a controller.");
-    }
-    List<QuorumVoter> voters = initial == null ? List.of(node.self()) : initialControllers(initial);
-    if (!node.voters().isEmpty()
-        && !QuorumVoter.ids(node.voters()).equals(QuorumVoter.ids(voters))) {
-      throw new ConfigException(
-          "controller.quorum.voters lists other controllers than --standalone or"
-              + " --initial-controllers. Remove the key or the option.");
+          "controller.quorum.voters lists other controllers than --standalone or --initial-controllers. Remove the key or the option.");
     }
     return voters;
   }
 
-  /** Parses {@code id@host:port:directoryId,…}. The directory ids are not used. */
-  private List<QuorumVoter> initialControllers(String text) {
-    List<QuorumVoter> voters =
-        QuorumVoter.parseList(
-            "--initial-controllers",
-            Stream.of(text.split(",", -1))
-                .map(voter -> voter.trim().replaceFirst("(:\\d+):[\\w-]{22}$", "$1"))
-                .toList());
-    if (!QuorumVoter.ids(voters).contains(node.nodeId())) {
-      throw new ConfigException(
-          "--initial-controllers does not contain this controller's node.id "
-              + node.nodeId()
-              + ".");
+  /** Parses {@code id@host:port:directoryId,…}. */
+  private static Map<QuorumVoter, Uuid> parseControllers(String text) {
+    String option = "--initial-controllers";
+    List<String> addresses = new ArrayList<>();
+    Map<QuorumVoter, Uuid> voters = new HashMap<>();
+    for (String entry : text.split(",", -1)) {
+      String address = entry.trim().replaceFirst("(:\\d+):[\\w-]{22}$", "$1");
+      String id = entry.trim().substring(address.length());
+      addresses.add(address);
+      voters.put(
+          QuorumVoter.parseList(option, List.of(address)).get(0),
+          id.isEmpty() ? Uuid.ZERO : Uuid.parse(id.substring(1)));
     }
+    var unused = QuorumVoter.parseList(option, addresses); // Rejects duplicates.
     return voters;
-  }
-
-  private static String metadataVersion(@Nullable String release) {
-    if (release == null) {
-      return METADATA_VERSIONS.get(METADATA_VERSIONS.size() - 1);
-    }
-    for (String version : METADATA_VERSIONS) {
-      String minor = version.substring(0, version.indexOf('-'));
-      if (release.matches(minor.replace(".", "\\.") + "(\\.\\d+|-IV\\d)?")) {
-        return release.contains("-") ? release : version;
-      }
-    }
-    throw new ConfigException(
-        "Unknown metadata.version '%s'. Supported metadata.version are: %s"
-            .formatted(release, String.join(", ", METADATA_VERSIONS)));
   }
 }

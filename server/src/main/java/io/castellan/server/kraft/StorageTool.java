@@ -29,11 +29,15 @@ public final class StorageTool {
       usage: kafka-storage.sh random-uuid
              kafka-storage.sh format -c FILE -t ID [OPTION]...
              kafka-storage.sh info -c FILE
+             kafka-storage.sh version-mapping [-r VERSION]
+             kafka-storage.sh feature-dependencies -f NAME=LEVEL...
 
-        random-uuid  Print a new cluster id
-        format       Prepare the directories of a KRaft-style server.properties (optional: the
-                     first start formats empty directories itself)
-        info         Show which of the directories are formatted
+        random-uuid           Print a new cluster id
+        format                Prepare the directories of a KRaft node (optional: the first start
+                              formats empty directories itself)
+        info                  Show which of the directories are formatted
+        version-mapping       Show the default feature levels of a release
+        feature-dependencies  Show what a feature level requires
 
         -c, --config FILE               The server.properties
         -t, --cluster-id ID             The cluster id, the same for all nodes
@@ -42,9 +46,9 @@ public final class StorageTool {
                                         'SCRAM-SHA-256=[name=alice,password=alice-secret]'
         -s, --standalone                Make this controller the only voter
         -I, --initial-controllers LIST  The voters, as id@host:port:directory-id,...
-        -N, --no-initial-controllers    For brokers, or together with controller.quorum.voters
-        -r, --release-version VERSION   Accepted, without effect
-        -f, --feature NAME=LEVEL        Accepted, without effect
+        -N, --no-initial-controllers    For a controller that joins a running quorum
+        -r, --release-version VERSION   The metadata.version, such as 3.9 or 4.0-IV3
+        -f, --feature NAME=LEVEL        A feature's first level (repeatable)
 
       Exit codes: 0 success, 1 failure.
       """;
@@ -72,18 +76,24 @@ public final class StorageTool {
         switch (command) {
           case "format" -> EnumSet.allOf(Option.class);
           case "info" -> EnumSet.of(Option.HELP, Option.CONFIG);
+          case "version-mapping" -> EnumSet.of(Option.HELP, Option.RELEASE_VERSION);
+          case "feature-dependencies" -> EnumSet.of(Option.HELP, Option.FEATURE);
           case "random-uuid", "-h", "--help" -> EnumSet.of(Option.HELP);
           default ->
               throw StorageToolOptions.usageError(
                   "invalid choice: '"
                       + command
-                      + "' (choose from 'info', 'format', 'random-uuid')");
+                      + "' (choose from 'info', 'format', 'version-mapping', 'feature-dependencies', 'random-uuid')");
         };
     StorageToolOptions options = new StorageToolOptions(arguments, allowed);
     if (command.startsWith("-") || options.has(Option.HELP)) {
       out.print(USAGE);
     } else if (command.equals("random-uuid")) {
       out.println(UuidGenerator.next());
+    } else if (command.equals("version-mapping")) {
+      FeatureOptions.printMapping(options, out);
+    } else if (command.equals("feature-dependencies")) {
+      FeatureOptions.printDependencies(options, out);
     } else if (command.equals("format")) {
       new StorageFormatter(load(options), options).format(out, err);
     } else {

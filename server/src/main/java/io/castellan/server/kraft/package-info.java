@@ -1,6 +1,8 @@
 /**
- * Runs the metadata quorum of a node with a KRaft-style config. There is no Raft: each controller
- * is a ZooKeeper server, and the brokers are ordinary ZooKeeper-mode brokers that connect to them.
+ * Prepares the directories of a node with {@code process.roles} ({@code StorageTool}, {@code
+ * FirstStart}), and runs the embedded ensemble for those with {@code version=castellan-1}. In it,
+ * each controller is a ZooKeeper server, and the brokers are ordinary ZooKeeper-mode brokers that
+ * connect to them.
  *
  * <p>A voter has only one address, so ZooKeeper's client, quorum and election protocols all share
  * the controller listener. A connection first passes that listener's TLS and SASL, with the code

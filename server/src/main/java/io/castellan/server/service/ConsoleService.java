@@ -79,6 +79,12 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
     this.runningZooKeeper = runningZooKeeper;
   }
 
+  /** Returns a console that reports the node as starting, for use before it has any server. */
+  public static ConsoleService withoutServers(
+      ServerConfig config, @Nullable String defaultListener) {
+    return new ConsoleService(config, defaultListener, () -> null, () -> null, () -> false, null);
+  }
+
   /**
    * Starts the console if it is enabled. A startup failure stops the node only if the console was
    * configured explicitly, rather than enabled by default.

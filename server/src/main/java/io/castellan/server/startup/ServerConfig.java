@@ -83,6 +83,11 @@ public record ServerConfig(
     return config.withWarnings(warnings).withBrokersAmqp(environment, false);
   }
 
+  /** Returns a copy with the config that preparing a KRaft node's directories has produced. */
+  public ServerConfig withKraft(KraftConfig prepared) {
+    return new ServerConfig(null, prepared.broker(), prepared, amqp, warnings);
+  }
+
   /** Returns a copy with this AMQP config, and with its warnings. */
   public ServerConfig withAmqp(AmqpConfig config) {
     List<String> lines = new ArrayList<>(warnings);

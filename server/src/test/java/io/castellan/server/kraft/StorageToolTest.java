@@ -3,9 +3,17 @@ package io.castellan.server.kraft;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.metadata.FeatureLevelRecord;
 import io.castellan.server.auth.ScramCredential;
+import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.server.kafka.format.BootstrapRecords;
+import io.castellan.server.kafka.raft.SnapshotFile;
+import io.castellan.server.kafka.raft.SnapshotReader;
+import io.castellan.server.storage.StorageException;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -14,6 +22,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.security.scram.internals.ScramCredentialUtils;
 import org.apache.kafka.common.security.scram.internals.ScramFormatter;
@@ -25,6 +35,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StorageToolTest {
+  private static final String OWN_ID = "JEXY6aqzQY-32P5TStzaFg";
+  private static final String CONTROLLERS =
+      "1@a:9093:" + OWN_ID + ",0@b:9093:MvDxzVmcRsaTz33bUuRU6A";
+
   @TempDir Path directory;
   private Path config;
   private Path first;
@@ -45,6 +59,7 @@ class StorageToolTest {
             controller.quorum.bootstrap.servers=localhost:9093
             listeners=PLAINTEXT://:9092,CONTROLLER://:9093
             controller.listener.names=CONTROLLER
+            castellan.initial.quorum.type=raft
             log.dirs=%s,%s
             """
                 .formatted(first, second));
@@ -77,7 +92,11 @@ class StorageToolTest {
         withConfig("format --cluster-id=abc --standalone"));
     Result info = withConfig("info");
     assertEquals(0, info.exitCode());
-    assertTrue(info.out().contains("Found metadata: {cluster.id=abc, node.id=1, "), info.out());
+    assertTrue(
+        info.out()
+            .matches(
+                "(?s).*Found metadata: \\{cluster.id=abc, directory.id=[\\w-]{22}, node.id=1, version=1}.*"),
+        info.out());
 
     assertEquals(
         new Result(
@@ -93,11 +112,104 @@ class StorageToolTest {
   }
 
   @Test
-  void initialControllersAreStoredWithoutTheirDirectoryIds() throws IOException {
-    withConfig("format -t abc -I 1@a:9093:JEXY6aqzQY-32P5TStzaFg,0@b:9093:MvDxzVmcRsaTz33bUuRU6A");
-    assertTrue(
-        Files.readAllLines(first.resolve("meta.properties"))
-            .contains("quorum.voters=0@b:9093,1@a:9093"));
+  void initialControllersBecomeTheVotersAndNameTheMetadataDirectory() throws IOException {
+    withConfig("format -t abc -I " + CONTROLLERS);
+
+    assertEquals(OWN_ID, String.valueOf(KraftMetaProperties.read(first).directoryId()));
+    assertNotEquals(OWN_ID, String.valueOf(KraftMetaProperties.read(second).directoryId()));
+    try (SnapshotReader snapshot = SnapshotReader.open(BootstrapRecords.snapshot(first))) {
+      assertEquals(1, snapshot.header().kraftVersion());
+      assertEquals(
+          List.of(
+              "0:MvDxzVmcRsaTz33bUuRU6A {CONTROLLER=b:9093}",
+              "1:" + OWN_ID + " {CONTROLLER=a:9093}"),
+          snapshot.header().voters().voters().stream()
+              .map(voter -> voter.key() + " " + voter.endpoints())
+              .toList());
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          -s                                           | false | metadata.version=33 eligible.leader.replicas.version=1 group.version=1 share.version=2 streams.version=1 transaction.version=2
+          -s -r 4.0 -f group.version=0                 | true  | metadata.version=25 transaction.version=2
+          -N -f metadata.version=21 -f group.version=1 | true  | metadata.version=21 group.version=1
+          """)
+  void bootstrapRecordsAreInTheFileThatTheirReleaseReads(
+      String options, boolean inCheckpoint, String levels) {
+    assertEquals(
+        0, withConfig("format -t abc -S SCRAM-SHA-512=[name=a,password=b] " + options).exitCode());
+
+    BootstrapRecords bootstrap = BootstrapRecords.read(first);
+    assertEquals(inCheckpoint, Files.exists(first.resolve("bootstrap.checkpoint")));
+    assertEquals(
+        levels,
+        bootstrap.records().stream()
+            .filter(FeatureLevelRecord.class::isInstance)
+            .map(FeatureLevelRecord.class::cast)
+            .map(feature -> feature.name() + "=" + feature.featureLevel())
+            .collect(Collectors.joining(" ")));
+    assertEquals(Set.of("SCRAM-SHA-512"), requireNonNull(bootstrap.scramUsers().get("a")).keySet());
+  }
+
+  @Test
+  void damagedBootstrapSnapshotIsNamed() throws IOException {
+    withConfig("format -t abc -s");
+    Path snapshot = BootstrapRecords.snapshot(first);
+    SnapshotFile.write(snapshot, 0, SnapshotFile.Header.STATIC, List.of(new byte[] {1, 99, 0}));
+
+    String message =
+        String.valueOf(
+            assertThrows(StorageException.class, () -> BootstrapRecords.read(first)).getMessage());
+    assertTrue(message.contains(snapshot.toString()) && message.contains("type: 99"), message);
+  }
+
+  @Test
+  void addedDirectoryOfAnEnsembleNodeIsFormattedForTheEnsemble() throws IOException {
+    Files.createDirectory(first);
+    Files.writeString(
+        first.resolve("meta.properties"), "version=castellan-1\nnode.id=1\ncluster.id=abc\n");
+
+    withConfig("format -t abc -g -I " + CONTROLLERS);
+
+    assertEquals(
+        List.of(
+            "cluster.id=abc",
+            "node.id=1",
+            "quorum.voters=0@b:9093,1@a:9093",
+            "version=castellan-1"),
+        Files.readAllLines(second.resolve("meta.properties")));
+  }
+
+  @Test
+  void featureCommandsPrintWhatApacheKafkaPrints() {
+    assertEquals(
+        """
+        metadata.version=25 (4.0)
+        kraft.version=1
+        transaction.version=2
+        group.version=1
+        eligible.leader.replicas.version=0
+        share.version=0
+        streams.version=0
+        """,
+        run(List.of("version-mapping", "-r", "4.0")).out());
+    assertEquals(
+        """
+        eligible.leader.replicas.version=1 requires:
+            metadata.version=23 (4.0-IV1)
+        metadata.version=17 (3.7-IV2) has no dependencies.
+        """,
+        run(List.of(
+                "feature-dependencies",
+                "-f",
+                "eligible.leader.replicas.version=1",
+                "-f",
+                "metadata.version=17"))
+            .out());
   }
 
   @ParameterizedTest
@@ -108,9 +220,15 @@ class StorageToolTest {
           format -s                                                       | --cluster-id/-t is required
           format -s -t                                                    | expected one argument
           format -t abc                                                   | you must specify one of
-          format -t abc -N                                                | cannot join a running quorum
+          format -t abc -s -f kraft.version=0                             | Cannot set kraft.version to 0
+          format -t abc -s -f x=1                                         | Unsupported feature: x
+          format -t abc -s -f group.version=7                             | is not supported for feature
+          format -t abc -s -f metadata.version=99                         | Unknown metadata.version 99
+          format -t abc -s -r 3.9 -f metadata.version=20                  | to avoid ambiguity
+          format -t abc -s -r 3.9 -f eligible.leader.replicas.version=1   | depends on metadata.version level 23
+          format -t abc -s -r 3.4 -S SCRAM-SHA-256=[name=a,password=secret] | SCRAM is only supported
           format -t abc -s -N                                             | use only one of
-          format -t abc -I 2@a:9093                                       | does not contain this controller's node.id
+          format -t abc -I 2@a:9093                                       | needs a directory id
           format -t abc -s -r 9.9                                         | Unknown metadata.version '9.9'
           format -t abc -s -S PLAIN=[name=a,password=secret]              | the format is
           format -t abc -s -S SCRAM-SHA-256=[password=secret]             | name is missing

@@ -142,6 +142,11 @@ public record KraftConfig(
             node.isBroker() ? raft : null,
             translator.report(raft),
             raft);
+    if (node.voters().isEmpty() && node.bootstrapServers().isEmpty() && !directories.isRaft()) {
+      throw new ConfigException(
+          "Neither %s nor %s is set. List the controllers in one of them, or run kafka-storage.sh format with --standalone"
+              .formatted(KraftProperties.VOTERS, KraftProperties.BOOTSTRAP_SERVERS));
+    }
     if (!directories.hasMetadataLog() && directories.hasPartitions() && node.isAlone()) {
       throw lostMetadata(directories.metadataLog());
     }

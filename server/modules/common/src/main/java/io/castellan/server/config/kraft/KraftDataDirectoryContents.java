@@ -34,6 +34,7 @@ public record KraftDataDirectoryContents(
   private static final String ENSEMBLE_DIR = "castellan-metadata";
 
   private static final String ZOOKEEPER_MODE_VERSION = "0";
+  private static final String MIGRATING_VERSION = "migrating";
   private static final String METADATA_LOG = "__cluster_metadata-0";
   private static final String PARTITION = "(?!" + METADATA_LOG + "$)\\S+-\\d+";
 
@@ -81,7 +82,9 @@ public record KraftDataDirectoryContents(
         // Skip the unreadable directory. The broker reports the error when it opens it.
         continue;
       }
-      if (meta.version().equals(KraftMetaProperties.RAFT_VERSION)) {
+      if (meta.version().equals(MIGRATING_VERSION)) {
+        throw interruptedMigration(directory);
+      } else if (meta.version().equals(KraftMetaProperties.RAFT_VERSION)) {
         throw new ConfigException(
             directory.resolve(KraftMetaProperties.FILE)
                 + " belongs to a node in KRaft mode, whose metadata is in the controllers and not at zookeeper.connect. Set process.roles, node.id and the controller keys, or set log.dirs to an empty directory");
@@ -158,6 +161,7 @@ public record KraftDataDirectoryContents(
                   + " belongs to a broker in ZooKeeper mode, and a KRaft-style config would start without its topics and ACLs. Convert the stopped cluster with castellan migrate --to kraft, or remove process.roles and set zookeeper.connect");
         }
       }
+      case MIGRATING_VERSION -> throw interruptedMigration(directory);
       default ->
           throw new ConfigException(
               file
@@ -165,6 +169,12 @@ public record KraftDataDirectoryContents(
                   + meta.version()
                   + "\". Restore the file, or use an empty directory");
     }
+  }
+
+  private static ConfigException interruptedMigration(Path directory) {
+    return new ConfigException(
+        directory.resolve(KraftMetaProperties.FILE)
+            + " shows that castellan migrate was interrupted. Run the same command again");
   }
 
   /** Returns whether a directory is formatted for KRaft. */

@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.UserScramCredentialRecord;
 import io.castellan.kafka.protocol.metadata.VersionedRecord;
 import io.castellan.server.auth.ScramCredential;
+import io.castellan.server.auth.ScramHash;
 import io.castellan.server.kafka.raft.SnapshotFile;
 import io.castellan.server.kafka.raft.SnapshotReader;
 import io.castellan.server.kafka.raft.core.OffsetAndEpoch;
@@ -19,6 +20,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 
 /**
@@ -29,9 +31,6 @@ import java.util.TreeMap;
  * bootstrap.checkpoint}.
  */
 public record BootstrapRecords(List<MetadataRecord> records) {
-  /** The SCRAM mechanisms, in the order of their codes, which count from 1. */
-  private static final List<String> MECHANISMS = List.of("SCRAM-SHA-256", "SCRAM-SHA-512");
-
   /**
    * Returns the records of a new cluster.
    *
@@ -60,7 +59,7 @@ public record BootstrapRecords(List<MetadataRecord> records) {
     ScramCredential credential = ScramCredential.parse(text);
     return new UserScramCredentialRecord(
         user,
-        (byte) (MECHANISMS.indexOf(mechanism) + 1),
+        Objects.requireNonNull(ScramHash.forMechanismName(mechanism)).code(),
         Bytes.wrap(credential.salt()),
         Bytes.wrap(credential.storedKey()),
         Bytes.wrap(credential.serverKey()),
@@ -84,7 +83,7 @@ public record BootstrapRecords(List<MetadataRecord> records) {
             value -> records.add(VersionedRecord.decode(Unpooled.wrappedBuffer(value)).record()));
         if (!records.isEmpty()) {
           BootstrapRecords bootstrap = new BootstrapRecords(List.copyOf(records));
-          var unused = bootstrap.metadataVersion();
+          var unused = List.of(bootstrap.metadataVersion(), bootstrap.scramUsers());
           return bootstrap;
         }
       } catch (DecodeException | IllegalStateException e) {
@@ -128,6 +127,10 @@ public record BootstrapRecords(List<MetadataRecord> records) {
     Map<String, Map<String, String>> users = new TreeMap<>();
     for (MetadataRecord record : records) {
       if (record instanceof UserScramCredentialRecord user) {
+        ScramHash hash = ScramHash.forCode(user.mechanism());
+        if (hash == null) {
+          throw new IllegalStateException("unknown SCRAM mechanism " + user.mechanism());
+        }
         ScramCredential credential =
             new ScramCredential(
                 user.salt().toByteArray(),
@@ -136,7 +139,7 @@ public record BootstrapRecords(List<MetadataRecord> records) {
                 user.iterations());
         users
             .computeIfAbsent(user.name(), name -> new TreeMap<>())
-            .put(MECHANISMS.get(user.mechanism() - 1), credential.text());
+            .put(hash.mechanism(), credential.text());
       }
     }
     return users;
