@@ -2,6 +2,7 @@
 @import java.util.Comparator
 @import java.util.List
 @import io.castellan.server.console.client.ConfigResource
+@import io.castellan.server.console.client.ConfigUnits
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
@@ -18,11 +19,12 @@
       @for(var config : configs.stream().sorted(Comparator.comparing(ConfigResource.ConfigEntry::source)).toList())
         !{String url = page.path() + UrlBuilder.path(config.name());}
         <tr data-filter-text="${config.name()}">
-          <th scope="row" class="mono" title="${config.documentation()}">${config.name()}</th>
+          <th scope="row"><span class="mono wrap">${config.name()}</span>@if(config.help() != null)<span class="help">${config.help()}</span>@endif</th>
           <td class="mono wrap">
             @if(config.sensitive())<span class="muted">hidden</span>
             @elseif(config.value() == null)<span class="muted">not set</span>
             @elseif(config.value().isEmpty())<span class="muted">empty</span>
+            @elseif(config.readableValue() != null)${config.readableValue()} <span class="help">${config.value()}</span>
             @else${config.value()}@endif
           </td>
           <td>
@@ -45,6 +47,7 @@
                   <input name="value" type="${config.sensitive() ? "password" : "text"}" value="${config.value()}" aria-label="Value of ${config.name()}" autocomplete="off">
                   <button class="primary">Save</button>
                 `)
+                @if(ConfigUnits.example(config.name()) != null)<small class="help">A number, or a value such as ${ConfigUnits.example(config.name())}</small>@endif
                 @if(resource.isSetHere(config))
                   @template.components.actionForm(page = page, action = url, method = "DELETE", cssClass = "form inline", content = @`
                     <button class="link">Reset to the default</button>

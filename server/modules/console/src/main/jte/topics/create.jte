@@ -16,8 +16,8 @@
         <label>Replication factor <input name="replicationFactor" type="number" min="1" max="${model.brokers()}" placeholder="Broker default">
           <small>The cluster has ${count(model.brokers(), "live broker")}.</small></label>
       </div>
-      <label>Config <textarea name="configs" class="mono" rows="4" placeholder="retention.ms=604800000"></textarea>
-        <small>Optional. One key=value on each line.</small></label>
+      <label>Config <textarea name="configs" class="mono" rows="4" placeholder="retention.ms=7d"></textarea>
+        <small>Optional. One key=value on each line. Durations and sizes may have a unit, such as 7d or 1 GiB.</small></label>
       <div class="actions"><button class="primary">Create topic</button><a class="button" href="${page.link("/topics")}">Cancel</a></div>
     `)
   </section>

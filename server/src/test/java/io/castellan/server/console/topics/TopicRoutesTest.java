@@ -107,6 +107,52 @@ class TopicRoutesTest {
   }
 
   @Test
+  void configIsSetAndShownWithAUnit() throws Exception {
+    console
+        .api(
+            "POST", "/topics", Map.of("name", "units", "configs", Map.of("segment.bytes", "2 MiB")))
+        .expect(200);
+    console.api("PUT", "/topics/units/configs/retention.ms", Map.of("value", "3d")).expect(200);
+    console.api("PUT", "/topics/units/configs/retention.ms", Map.of("value", "1M")).expect(400);
+
+    assertEquals("2097152", config("units", "segment.bytes").value());
+    assertEquals("259200000", config("units", "retention.ms").value());
+    console.get("/topics/units/configs").expectText("3 d").expectText("How long segments are kept");
+  }
+
+  @Test
+  void partitionOrTopicIsEmptiedOnlyAfterConfirmation() throws Exception {
+    create("emptied", 2);
+    try (var producer =
+        new KafkaProducer<>(node.clientConfig(), new StringSerializer(), new StringSerializer())) {
+      for (int i = 0; i < 5; i++) {
+        producer.send(new ProducerRecord<>("emptied", i % 2, "key", "value")).get();
+      }
+    }
+    String records = "/topics/emptied/records";
+
+    console
+        .submit("/topics/emptied", records, Map.of("_method", "DELETE"))
+        .expect(200)
+        .expectText("Empty topic emptied?");
+    console.api("DELETE", records + "?partition=2", "").expect(404);
+    console.api("DELETE", records + "?partiton=1", "").expect(400);
+    console.api("DELETE", records + "?partition=1", "").expect(200);
+    assertEquals(List.of("0", "2"), console.api("/topics/emptied").findValuesAsText("startOffset"));
+    console.api("DELETE", records, "").expect(200);
+    assertEquals(List.of("3", "2"), console.api("/topics/emptied").findValuesAsText("startOffset"));
+
+    console
+        .api("DELETE", "/topics/__consumer_offsets/records", "")
+        .expect(400)
+        .expectText("internal topic");
+    console
+        .api("PUT", "/topics/emptied/configs/cleanup.policy", Map.of("value", "compact"))
+        .expect(200);
+    console.api("DELETE", records, "").expect(400).expectText("cleanup.policy includes delete");
+  }
+
+  @Test
   void partitionCountCanBeIncreasedButNotDecreased() throws Exception {
     create("growing", 2);
 

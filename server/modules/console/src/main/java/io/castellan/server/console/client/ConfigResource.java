@@ -4,10 +4,14 @@ import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterConfigsResource;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
+import io.castellan.server.config.ConfigKey;
+import io.castellan.server.config.ConfigTable;
+import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,6 +22,10 @@ import org.jspecify.annotations.Nullable;
 public record ConfigResource(Type type, String name) {
   private static final byte SET = 0;
   private static final byte DELETE = 1;
+
+  /** Marks the descriptions in the key tables that are not true of Apache Kafka. */
+  private static final Pattern CASTELLAN_ONLY =
+      Pattern.compile("(?i)castellan|stops the start|event loop");
 
   /** The kind of a config resource, with its id in the Kafka protocol. */
   public enum Type {
@@ -54,6 +62,9 @@ public record ConfigResource(Type type, String name) {
    * One config key with its effective value.
    *
    * @param value null if the key is unset or sensitive
+   * @param documentation as the broker reports it
+   * @param readableValue a duration or size with its unit, such as {@code 7 d}
+   * @param help what the key does, in a sentence or two
    */
   public record ConfigEntry(
       String name,
@@ -61,7 +72,9 @@ public record ConfigResource(Type type, String name) {
       Source source,
       boolean readOnly,
       boolean sensitive,
-      @Nullable String documentation) {}
+      @Nullable String documentation,
+      @Nullable String readableValue,
+      @Nullable String help) {}
 
   /** Returns the config resource that identifies a topic. */
   public static ConfigResource topic(String name) {
@@ -97,13 +110,32 @@ public record ConfigResource(Type type, String name) {
                     Source.forId(config.configSource()),
                     config.readOnly(),
                     config.isSensitive(),
-                    config.documentation()))
+                    config.documentation(),
+                    config.isSensitive()
+                        ? null
+                        : ConfigUnits.toReadable(config.name(), config.value()),
+                    help(config.name(), config.documentation())))
         .sorted(Comparator.comparing(ConfigEntry::name))
         .toList();
   }
 
-  /** Sets a config key, or removes it if the value is null. */
-  public void alter(KafkaClusterClient kafka, String key, @Nullable String value) {
+  /** Uses Castellan's descriptions for any broker, because Apache's are long and contain HTML. */
+  private @Nullable String help(String name, @Nullable String documentation) {
+    ConfigKey key =
+        type == Type.TOPIC
+            ? ConfigTable.topic().find(name)
+            : ConfigTable.broker().find(Settings.withoutListener(name));
+    if (key == null) {
+      return null;
+    }
+    boolean applies =
+        key.meaning().equals(documentation) || !CASTELLAN_ONLY.matcher(key.meaning()).find();
+    return applies ? key.meaning() : null;
+  }
+
+  /** Sets a config key to a value that may have a unit, or removes it if that is null. */
+  public void alter(KafkaClusterClient kafka, String key, @Nullable String text) {
+    String value = text == null ? null : ConfigUnits.toPlain(key, text);
     AlterableConfig change = new AlterableConfig(key, value == null ? DELETE : SET, value);
     IncrementalAlterConfigs.Request request =
         new IncrementalAlterConfigs.Request(

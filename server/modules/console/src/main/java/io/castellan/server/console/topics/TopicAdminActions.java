@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreatePartitions;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics;
+import io.castellan.server.console.client.ConfigUnits;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
@@ -45,7 +46,10 @@ final class TopicAdminActions {
     input
         .configs()
         .forEach(
-            (key, value) -> configs.add(new CreateTopics.Request.CreatableTopicConfig(key, value)));
+            (key, value) ->
+                configs.add(
+                    new CreateTopics.Request.CreatableTopicConfig(
+                        key, ConfigUnits.toPlain(key, value))));
     CreateTopics.Request.CreatableTopic topic =
         new CreateTopics.Request.CreatableTopic(
             input.name(),

@@ -1,6 +1,7 @@
 package io.castellan.server.console.topics;
 
 import io.castellan.server.console.client.ConfigResource;
+import io.castellan.server.console.client.ConfigUnits;
 import io.castellan.server.console.web.UserSession;
 import java.util.List;
 import java.util.Objects;
@@ -18,9 +19,14 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
   /**
    * A new value for a config key.
    *
-   * @param value null for the empty string
+   * @param value null for the empty string; a duration or size may have a unit
    */
   record Change(String topic, String key, @Nullable String value) {
+    Change {
+      // A wrong unit is reported before the user is asked to confirm.
+      var unused = ConfigUnits.toPlain(key, Objects.requireNonNullElse(value, ""));
+    }
+
     String valueOrEmpty() {
       return Objects.requireNonNullElse(value, "");
     }
@@ -32,7 +38,12 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
 
   static String set(UserSession session, Change input) {
     ConfigResource.topic(input.topic()).alter(session.kafka(), input.key(), input.valueOrEmpty());
-    return "Set " + input.key() + " to " + input.valueOrEmpty() + ".";
+    String plain = ConfigUnits.toPlain(input.key(), input.valueOrEmpty());
+    return "Set "
+        + input.key()
+        + " to "
+        + plain
+        + (plain.equals(input.valueOrEmpty()) ? "." : " (" + input.value() + ").");
   }
 
   static String reset(UserSession session, Key input) {

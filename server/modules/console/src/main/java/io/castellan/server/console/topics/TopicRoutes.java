@@ -76,6 +76,18 @@ public final class TopicRoutes {
         .thenShow(input -> "/topics");
     routes
         .action(
+            "DELETE",
+            "/topics/{topic}/records",
+            "Delete all records of a topic or of one partition",
+            RecordDeletion.class,
+            RecordDeletion::run)
+        .describedAs(input -> "Empty " + input.subject())
+        .confirm(
+            input ->
+                "All its records are deleted, also those that no consumer has read. This cannot be undone. The config stays, and new records continue at the next offset.")
+        .thenShow(input -> UrlBuilder.path("topics", input.topic()));
+    routes
+        .action(
             "POST",
             "/topics/{topic}/partitions",
             "Increase a topic's number of partitions",
