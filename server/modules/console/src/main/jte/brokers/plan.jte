@@ -5,9 +5,11 @@
 @param TemplateContext page
 @param ReassignmentPlan.PlanGoal input
 @param ReassignmentPlan model
-!{String title = input.drain().isEmpty() ? "Plan to balance the cluster" : "Plan to drain broker " + list(input.drain());}
+!{String title = "Plan to " + input.purpose();}
+!{boolean resizes = input.topic() != null;}
+!{boolean copies = !resizes || model.replicasToCopy() > 0;}
 @template.layout(page = page, title = title, content = @`
-  <header class="page-header"><div><a class="breadcrumb" href="${page.link("/brokers/reassignments")}">Reassignment</a><h1>${title}</h1></div></header>
+  <header class="page-header"><div><a class="breadcrumb" href="${page.link(resizes ? UrlBuilder.path("topics", input.topic()) : "/brokers/reassignments")}">${resizes ? input.topic() : "Reassignment"}</a><h1>${title}</h1></div></header>
   @template.components.warnings(model.warnings())
   @if(model.leaderlessPartitions() > 0)
     <div class="alert warning" role="status">The plan leaves out ${count(model.leaderlessPartitions(), "partition")} without a leader to copy from. Start a broker that has an in-sync replica first.</div>
@@ -15,7 +17,7 @@
   @if(model.moves().total() == 0)
     <section class="card empty">
       <h2>Nothing to move</h2>
-      <p>${input.drain().isEmpty() ? "Replicas and preferred leaders are as even as the racks and replication factors allow." : "No replica that can be moved is on the selected brokers."}</p>
+      <p>${resizes ? "Every partition that has a leader already has this many replicas." : input.drain().isEmpty() ? "Replicas and preferred leaders are as even as the racks and replication factors allow." : "No replica that can be moved is on the selected brokers."}</p>
     </section>
   @else
     <dl class="stats">
@@ -28,10 +30,16 @@
         @template.components.actionForm(page = page, action = "/brokers/reassignments", cssClass = "form inline", content = @`
           <input type="hidden" name="planId" value="${model.planId()}">
           @for(int id : input.drain())<input type="hidden" name="drain" value="${id}">@endfor
-          <label>Throttle for each broker, in MiB/s <input name="throttleMibPerSecond" type="number" min="0.001" step="any" value="50" placeholder="No throttle"></label>
+          @if(resizes)
+            <input type="hidden" name="topic" value="${input.topic()}">
+            <input type="hidden" name="replicationFactor" value="${input.replicationFactor()}">
+          @endif
+          @if(copies)
+            <label>Throttle for each broker, in MiB/s <input name="throttleMibPerSecond" type="number" min="0.001" step="any" value="50" placeholder="No throttle"></label>
+          @endif
           <button class="primary">Execute this plan</button>
         `)
-        <p class="muted">The throttle must exceed the rate at which producers write to these partitions, or the new replicas never catch up.</p>
+        @if(copies)<p class="muted">The throttle must exceed the rate at which producers write to these partitions, or the new replicas never catch up.</p>@endif
       </section>
     @endif
   @endif
@@ -64,7 +72,7 @@
               <td class="numeric">${move.partition()}</td>
               <td>${list(move.from())}</td>
               <td>${list(move.to())}</td>
-              <td class="numeric">@if(move.adding().isEmpty())<span class="muted">Order only</span>@else${bytes(move.bytesToCopy())}@endif</td>
+              <td class="numeric">@if(move.adding().isEmpty())<span class="muted">${resizes ? "Nothing" : "Order only"}</span>@else${bytes(move.bytesToCopy())}@endif</td>
             </tr>
           @endfor
           </tbody>
@@ -73,5 +81,5 @@
       @template.components.pager(page = page, list = model.moves())
     </section>
   @endif
-  <p class="muted">The plan covers the topics that you may describe. It balances the number of replicas, not their size. The first replica of a partition is its preferred leader.</p>
+  <p class="muted">${resizes ? "The plan only adds or removes replicas. It keeps the leaders, and as many racks as it can." : "The plan covers the topics that you may describe. It balances the number of replicas, not their size."} The first replica of a partition is its preferred leader.</p>
 `)

@@ -41,14 +41,35 @@
       @template.components.pager(page = page, list = model.partitions())
     </section>
   `)
-  @if(!page.isReadOnly() && !model.internal())
-    <section class="card padded">
-      <h2>Add partitions</h2>
-      @template.components.actionForm(page = page, action = UrlBuilder.path("topics", model.name(), "partitions"), cssClass = "form inline", content = @`
-        <label>New total <input name="count" type="number" min="${model.partitions().total() + 1}" value="${model.partitions().total() + 1}" required></label>
-        <button>Add partitions</button>
-      `)
-    </section>
+  @if(!page.isReadOnly())
+    <div class="columns">
+      @if(!model.internal())
+        <section class="card padded">
+          <h2>Add partitions</h2>
+          @template.components.actionForm(page = page, action = UrlBuilder.path("topics", model.name(), "partitions"), cssClass = "form inline", content = @`
+            <label>New total <input class="short" name="count" type="number" min="${model.partitions().total() + 1}" value="${model.partitions().total() + 1}" required></label>
+            <button>Add partitions</button>
+          `)
+        </section>
+      @endif
+      <section class="card padded">
+        <h2>Change the replication factor</h2>
+        <form class="form inline" action="${page.link("/brokers/reassignments/plan")}">
+          <input type="hidden" name="topic" value="${model.name()}">
+          <label>Replicas <input class="short" name="replicationFactor" type="number" min="1" value="${model.partitions().items().stream().mapToInt(partition -> partition.replicas().size()).min().orElse(1)}" required></label>
+          <button>Show the plan</button>
+        </form>
+      </section>
+      @if(!model.internal())
+        <section class="card padded">
+          <h2>Delete all records</h2>
+          @template.components.actionForm(page = page, action = UrlBuilder.path("topics", model.name(), "records"), method = "DELETE", cssClass = "form inline", content = @`
+            <label>Partition <input class="short" name="partition" type="number" min="0" max="${model.partitions().total() - 1}" placeholder="All"></label>
+            <button class="danger">Empty</button>
+          `)
+        </section>
+      @endif
+    </div>
   @endif
   @if(model.id() != null)<p class="muted">Topic id <span class="mono">${model.id()}</span></p>@endif
 `)

@@ -256,6 +256,36 @@ class BrokerRoutesTest {
   }
 
   @Test
+  void replicationFactorIsRaisedAndLoweredButNotBelowMinIsr() throws Exception {
+    create("resized", Map.of(0, List.of(1), 1, List.of(2)));
+    String plan = "/api/v1" + REASSIGNMENTS + "/plan?topic=resized&replicationFactor=";
+    console.get(plan + 3).expect(400).expectText("2 live brokers");
+    console.get(plan + "2&drain=1").expect(400);
+
+    for (int factor : List.of(2, 1)) {
+      String planId = console.get(plan + factor).expect(200).json().get("planId").asText();
+      console
+          .api(
+              "POST",
+              REASSIGNMENTS,
+              Map.of("planId", planId, "topic", "resized", "replicationFactor", factor))
+          .expect(200);
+      WebConsoleTestClient.await(
+          () -> console.get(plan + factor).json().at("/moves/total").asInt(-1) == 0);
+      WebConsoleTestClient.await(
+          () ->
+              replicas("resized", 0).equals(List.of(1, 2).subList(0, factor))
+                  && replicas("resized", 1).equals(List.of(2, 1).subList(0, factor)));
+      if (factor == 2) {
+        String minIsr = "/topics/resized/configs/min.insync.replicas";
+        console.api("PUT", minIsr, Map.of("value", "2")).expect(200);
+        console.get(plan + 1).expect(409).expectText("Lower it first");
+        console.api("DELETE", minIsr, "").expect(200);
+      }
+    }
+  }
+
+  @Test
   void aclPageSaysThatThereIsNoAuthorizer() {
     console.get("/access").expect(200).expectText("This cluster has no authorizer");
   }

@@ -2,7 +2,6 @@ package io.castellan.server.console.brokers;
 
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.NoParameters;
@@ -58,7 +57,7 @@ public final class BrokerRoutes {
     routes
         .query(
             REASSIGNMENTS + "/plan",
-            "Propose a reassignment that balances the cluster or drains brokers",
+            "Propose a reassignment that balances the cluster, drains brokers or changes a topic's replication factor",
             ReassignmentPlan.PlanGoal.class,
             ReassignmentPlan.class,
             ReassignmentPlan::fetch)
@@ -71,17 +70,19 @@ public final class BrokerRoutes {
             ReassignmentAdminActions.PlanExecution.class,
             ReassignmentAdminActions::execute)
         .describedAs(
-            input ->
-                input.drain().isEmpty()
-                    ? "Balance the cluster"
-                    : "Drain broker " + NumberAndTimeFormatter.list(input.drain()))
+            input -> {
+              String purpose = input.goal().purpose();
+              return Character.toUpperCase(purpose.charAt(0)) + purpose.substring(1);
+            })
         .confirm(
             input ->
-                "Each replica that moves is deleted from its old broker once the new one is in"
-                    + " sync."
-                    + (input.throttleMibPerSecond() == null
-                        ? " Without a throttle, the copying can slow down producers and consumers."
-                        : ""))
+                input.topic() != null
+                    ? "New replicas copy their whole partition. Replicas that are removed are deleted from their brokers, so fewer failures can be tolerated."
+                    : "Each replica that moves is deleted from its old broker once the new one is in"
+                        + " sync."
+                        + (input.throttleMibPerSecond() == null
+                            ? " Without a throttle, the copying can slow down producers and consumers."
+                            : ""))
         .thenShow(input -> REASSIGNMENTS);
     routes
         .action(

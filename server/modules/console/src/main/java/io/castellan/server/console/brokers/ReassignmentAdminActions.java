@@ -39,12 +39,18 @@ final class ReassignmentAdminActions {
       @OpenApiDescription("The planId of the proposed plan") String planId,
       @OpenApiDescription("The brokers to drain, as in the request for the plan")
           List<Integer> drain,
+      @OpenApiDescription("As in the request for the plan") @Nullable String topic,
+      @OpenApiDescription("As in the request for the plan") @Nullable Integer replicationFactor,
       @OpenApiDescription("The rate for each broker; null for no throttle")
           @Nullable Double throttleMibPerSecond) {
     PlanExecution {
       if (throttleMibPerSecond != null) {
         checkThrottle(throttleMibPerSecond);
       }
+    }
+
+    ReassignmentPlan.PlanGoal goal() {
+      return new ReassignmentPlan.PlanGoal(drain, topic, replicationFactor, null, null);
     }
   }
 
@@ -72,7 +78,7 @@ final class ReassignmentAdminActions {
     }
     KafkaClusterClient kafka = session.kafka();
     ClusterReplicaAssignment cluster = ReassignmentPlan.fetchStableAssignment(kafka);
-    List<Move> moves = ReassignmentPlan.propose(cluster, input.drain());
+    List<Move> moves = ReassignmentPlan.propose(kafka, cluster, input.goal());
     if (!ReassignmentPlan.idOf(moves).equals(input.planId())) {
       throw ConsoleException.conflict(
           "The assignment or the brokers have changed since this plan was proposed. Nothing was"

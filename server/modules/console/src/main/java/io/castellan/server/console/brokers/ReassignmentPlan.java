@@ -7,6 +7,7 @@ import io.castellan.server.console.client.LogDirUsage;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import java.nio.charset.StandardCharsets;
@@ -39,13 +40,32 @@ public record ReassignmentPlan(
     List<String> warnings) {
 
   /**
-   * The parameters of a request for a reassignment plan: the brokers to drain, if any, and the
-   * result page.
+   * The parameters of a request for a reassignment plan: the brokers to drain or the topic to
+   * change, if any, and the result page.
    */
   public record PlanGoal(
       @OpenApiDescription("The brokers to drain; none to balance the cluster") List<Integer> drain,
+      @OpenApiDescription("The topic whose replication factor is to change") @Nullable String topic,
+      @Nullable Integer replicationFactor,
       @Nullable Integer page,
-      @Nullable Integer pageSize) {}
+      @Nullable Integer pageSize) {
+    public PlanGoal {
+      if ((topic == null) != (replicationFactor == null) || (topic != null && !drain.isEmpty())) {
+        throw ConsoleException.badRequest(
+            "topic and replicationFactor go together, and not with drain.");
+      }
+    }
+
+    /** Returns what the plan is to do, such as {@code drain broker 3}. */
+    public String purpose() {
+      if (topic != null) {
+        return "set the replication factor of topic " + topic + " to " + replicationFactor;
+      }
+      return drain.isEmpty()
+          ? "balance the cluster"
+          : "drain broker " + NumberAndTimeFormatter.list(drain);
+    }
+  }
 
   /** The load of a broker before and after the reassignment. */
   public record BrokerChange(
@@ -65,13 +85,13 @@ public record ReassignmentPlan(
       int partition,
       List<Integer> from,
       List<Integer> to,
-      @OpenApiDescription("Empty if only the order of the replicas changes") List<Integer> adding,
+      @OpenApiDescription("Empty if replicas are only reordered or removed") List<Integer> adding,
       @Nullable Long bytesToCopy) {}
 
   static ReassignmentPlan fetch(UserSession session, PlanGoal input) {
     KafkaClusterClient kafka = session.kafka();
     ClusterReplicaAssignment cluster = fetchStableAssignment(kafka);
-    List<Move> moves = propose(cluster, input.drain());
+    List<Move> moves = propose(kafka, cluster, input);
     Set<String> warnings = new LinkedHashSet<>();
     Map<PartitionId, Long> sizes =
         LogDirUsage.fetch(kafka, cluster.liveBrokers().keySet(), null, warnings::add)
@@ -84,7 +104,11 @@ public record ReassignmentPlan(
         idOf(moves),
         planned.stream().mapToInt(move -> move.adding().size()).sum(),
         knownBytes.size() < planned.size() ? null : knownBytes.stream().reduce(0L, Long::sum),
-        (int) cluster.partitions().values().stream().filter(p -> p.leaderId() < 0).count(),
+        (int)
+            cluster.partitions().entrySet().stream()
+                .filter(p -> input.topic() == null || p.getKey().topic().equals(input.topic()))
+                .filter(p -> p.getValue().leaderId() < 0)
+                .count(),
         brokerChanges(cluster, moves),
         ListPage.of(planned, input.page(), input.pageSize()),
         List.copyOf(warnings));
@@ -102,8 +126,12 @@ public record ReassignmentPlan(
     return ClusterReplicaAssignment.fetch(kafka);
   }
 
-  static List<Move> propose(ClusterReplicaAssignment cluster, List<Integer> drain) {
-    Set<Integer> drained = Set.copyOf(drain);
+  static List<Move> propose(
+      KafkaClusterClient kafka, ClusterReplicaAssignment cluster, PlanGoal goal) {
+    if (goal.topic() != null && goal.replicationFactor() != null) {
+      return ReplicationPlan.propose(kafka, cluster, goal.topic(), goal.replicationFactor());
+    }
+    Set<Integer> drained = Set.copyOf(goal.drain());
     drained.forEach(cluster::requireKnown);
     List<ReassignmentPlanner.Broker> targets = new ArrayList<>();
     for (int id : cluster.brokerIds()) {

@@ -1,5 +1,6 @@
 package io.castellan.server.console.brokers;
 
+import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * shown to a user can be computed again when the user executes it.
  *
  * <p>The planner balances the numbers of replicas and of preferred leaders, and ignores sizes. It
- * keeps each partition's replication factor and spreads its replicas over as many racks as
- * possible. A broker without a rack counts as a rack of its own.
+ * spreads each partition's replicas over as many racks as possible. A broker without a rack counts
+ * as a rack of its own.
  */
 final class ReassignmentPlanner {
   /**
@@ -133,6 +134,71 @@ final class ReassignmentPlanner {
     ReassignmentPlanner planner = new ReassignmentPlanner(remaining, assignment);
     planner.partitions.forEach(planner::replaceDrainedReplicas);
     return planner.balanceLeaders(PartitionState::isChanged);
+  }
+
+  /**
+   * Returns the reassignments that give some partitions a number of replicas. They only add or only
+   * remove replicas, so no data is copied that need not be.
+   *
+   * @param live the brokers that run; at least {@code factor}
+   * @param selected the partitions to change, with their current leaders and ISRs
+   */
+  static List<Move> resize(
+      List<Broker> live,
+      Map<PartitionId, List<Integer>> assignment,
+      Map<PartitionId, Metadata.Response.Partition> selected,
+      int factor) {
+    ReassignmentPlanner planner = new ReassignmentPlanner(live, assignment);
+    for (PartitionState partition : planner.partitions) {
+      Metadata.Response.Partition state = selected.get(partition.id);
+      while (state != null && partition.replicas.size() < factor) {
+        planner.addReplica(partition);
+      }
+      while (state != null && partition.replicas.size() > factor) {
+        planner.removeReplica(partition, state);
+      }
+    }
+    return planner.moves();
+  }
+
+  /** The topic's own load counts first, so that its traffic does not go to one empty broker. */
+  private void addReplica(PartitionState partition) {
+    BrokerState target =
+        brokers.values().stream()
+            .filter(broker -> !partition.replicas.contains(broker.id))
+            .min(
+                Comparator.<BrokerState>comparingInt(
+                        broker -> replicasInRack(partition, broker.rack))
+                    .thenComparingInt(broker -> partition.topicLoad[broker.index])
+                    .thenComparingInt(BrokerState::load))
+            .orElseThrow();
+    partition.replicas.add(target.id);
+    target.replicas.add(partition);
+    partition.topicLoad[target.index]++;
+  }
+
+  /** Keeps the leader, and removes a replica that is down or out of sync before any other. */
+  private void removeReplica(PartitionState partition, Metadata.Response.Partition state) {
+    for (Integer id : partition.replicas) {
+      if (!brokers.containsKey(id)) {
+        partition.replicas.remove(id);
+        return;
+      }
+    }
+    BrokerState source =
+        brokersOf(partition).stream()
+            .filter(broker -> broker.id != state.leaderId())
+            .max(
+                Comparator.<BrokerState, Boolean>comparing(
+                        broker -> !state.isrNodes().contains(broker.id))
+                    .thenComparingInt(broker -> replicasInRack(partition, broker.rack))
+                    .thenComparing(broker -> broker.id != partition.original.get(0))
+                    .thenComparingInt(broker -> partition.topicLoad[broker.index])
+                    .thenComparingInt(BrokerState::load))
+            .orElseThrow();
+    partition.replicas.remove(Integer.valueOf(source.id));
+    source.replicas.remove(partition);
+    partition.topicLoad[source.index]--;
   }
 
   private void replaceDrainedReplicas(PartitionState partition) {
@@ -282,6 +348,10 @@ final class ReassignmentPlanner {
     PreferredLeaderBalancer leaders = new PreferredLeaderBalancer(brokers.keySet());
     partitions.forEach(partition -> leaders.add(partition.replicas, mayReorder.test(partition)));
     leaders.balance();
+    return moves();
+  }
+
+  private List<Move> moves() {
     return partitions.stream()
         .filter(PartitionState::isChanged)
         .map(changed -> new Move(changed.id, changed.original, List.copyOf(changed.replicas)))

@@ -1,75 +1,116 @@
 package io.castellan.server.console.brokers;
 
+import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.stream.Collectors;
 
-/** Writes a file for {@code kafka-reassign-partitions.sh} that gives a topic three replicas. */
+/** Plans a change of a topic's replication factor. */
 final class ReplicationPlan {
-  private static final int REPLICAS = 3;
+  private static final int RECOMMENDED_REPLICAS = 3;
+  private static final String MIN_ISR = "min.insync.replicas";
 
   private ReplicationPlan() {}
 
   record Selection(String topic) {}
 
-  static FileDownloadResponse download(UserSession session, Selection input) {
-    Metadata.Response.Topic topic = session.kafka().topic(input.topic());
-    List<Metadata.Response.Broker> brokers = session.kafka().metadata(List.of()).brokers();
-    Map<Integer, Integer> added = new HashMap<>();
-    // The topic exists, so its name needs no escaping.
-    String json =
-        topic.partitions().stream()
-            .sorted(Comparator.comparingInt(Metadata.Response.Partition::partitionIndex))
-            .map(
-                partition ->
-                    "  {\"topic\": \""
-                        + topic.name()
-                        + "\", \"partition\": "
-                        + partition.partitionIndex()
-                        + ", \"replicas\": "
-                        + extend(partition.replicaNodes(), brokers, added)
-                        + "}")
-            .collect(Collectors.joining(",\n", "{\"version\": 1, \"partitions\": [\n", "\n]}\n"));
-    return new FileDownloadResponse(
-        topic.name() + ".json", "application/json", json.getBytes(StandardCharsets.UTF_8));
+  /**
+   * Returns the moves for the topic's partitions that have a leader.
+   *
+   * @throws ConsoleException if they could not complete, or would leave too few replicas for writes
+   */
+  static List<Move> propose(
+      KafkaClusterClient kafka, ClusterReplicaAssignment cluster, String topic, int factor) {
+    kafka.topic(topic); // Says why a topic is missing.
+    int live = cluster.liveBrokers().size();
+    if (factor < 1 || factor > live) {
+      throw ConsoleException.badRequest(
+          "The replication factor must be at least 1, and the cluster has "
+              + NumberAndTimeFormatter.count(live, "live broker")
+              + ".");
+    }
+    List<Move> moves = resize(cluster, topic, factor);
+    for (Move move : moves) {
+      for (int id : move.to()) {
+        if (!cluster.liveBrokers().containsKey(id)) {
+          throw ConsoleException.conflict(
+              "Broker "
+                  + id
+                  + " is down and has a replica of "
+                  + move.partition()
+                  + ", so the reassignment could not complete. Start it, or drain it first.");
+        }
+      }
+    }
+    if (moves.stream().anyMatch(move -> move.adding().isEmpty())) {
+      checkMinIsr(kafka, topic, factor);
+    }
+    return moves;
   }
 
-  /**
-   * Keeps the current replicas, so that no leader moves, and adds live brokers: those of another
-   * rack first, then those that got the fewest so far.
-   *
-   * @param added the number of replicas that each broker has got; updated
-   */
-  static List<Integer> extend(
-      List<Integer> current, List<Metadata.Response.Broker> brokers, Map<Integer, Integer> added) {
-    List<Integer> replicas = new ArrayList<>(current);
-    List<Metadata.Response.Broker> candidates = new ArrayList<>(brokers);
-    candidates.removeIf(broker -> current.contains(broker.nodeId()));
-    while (replicas.size() < REPLICAS && !candidates.isEmpty()) {
-      List<String> racks =
-          brokers.stream()
-              .filter(broker -> replicas.contains(broker.nodeId()))
-              .map(Metadata.Response.Broker::rack)
-              .filter(Objects::nonNull)
-              .toList();
-      candidates.sort(
-          Comparator.comparing(
-                  (Metadata.Response.Broker broker) ->
-                      broker.rack() != null && racks.contains(broker.rack()))
-              .thenComparing(broker -> added.getOrDefault(broker.nodeId(), 0))
-              .thenComparing(Metadata.Response.Broker::nodeId));
-      int chosen = candidates.remove(0).nodeId();
-      replicas.add(chosen);
-      added.merge(chosen, 1, Integer::sum);
+  private static List<Move> resize(ClusterReplicaAssignment cluster, String topic, int factor) {
+    Map<PartitionId, Metadata.Response.Partition> selected = new HashMap<>(cluster.partitions());
+    selected
+        .entrySet()
+        .removeIf(
+            entry -> !entry.getKey().topic().equals(topic) || entry.getValue().leaderId() < 0);
+    List<ReassignmentPlanner.Broker> live =
+        cluster.liveBrokers().values().stream()
+            .map(broker -> new ReassignmentPlanner.Broker(broker.nodeId(), broker.rack()))
+            .toList();
+    return ReassignmentPlanner.resize(live, cluster.replicas(), selected, factor);
+  }
+
+  private static void checkMinIsr(KafkaClusterClient kafka, String topic, int factor) {
+    DescribeConfigs.Response.Result result =
+        kafka
+            .sendToAnyBroker(
+                BulkConfigRequests.describe(
+                    BulkConfigRequests.TOPIC, List.of(topic), List.of(MIN_ISR)))
+            .results()
+            .get(0);
+    KafkaErrorTranslator.check(
+        result.errorCode(), result.errorMessage(), "read " + MIN_ISR + " of topic " + topic);
+    for (DescribeConfigs.Response.ResourceResult config : result.configs()) {
+      if (config.value() != null && Integer.parseInt(config.value().strip()) > factor) {
+        throw ConsoleException.conflict(
+            "Topic "
+                + topic
+                + " has "
+                + MIN_ISR
+                + "="
+                + config.value()
+                + ", which is more than the new replication factor. Lower it first.");
+      }
     }
-    return replicas;
+  }
+
+  /** Writes a file for {@code kafka-reassign-partitions.sh} that gives a topic three replicas. */
+  static FileDownloadResponse download(UserSession session, Selection input) {
+    String topic = session.kafka().topic(input.topic()).name();
+    ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(session.kafka());
+    // The topic exists, so its name needs no escaping.
+    String json =
+        resize(cluster, input.topic(), Math.min(RECOMMENDED_REPLICAS, cluster.liveBrokers().size()))
+            .stream()
+            .filter(move -> !move.adding().isEmpty())
+            .map(
+                move ->
+                    "  {\"topic\": \"%s\", \"partition\": %s, \"replicas\": %s}"
+                        .formatted(topic, move.partition().partition(), move.to()))
+            .collect(Collectors.joining(",\n", "{\"version\": 1, \"partitions\": [\n", "\n]}\n"));
+    return new FileDownloadResponse(
+        topic + ".json", "application/json", json.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.message.Metadata.Response.Partition;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Broker;
 import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
 import io.castellan.server.console.client.PartitionId;
@@ -13,6 +14,7 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Function;
@@ -133,6 +135,72 @@ class ReassignmentPlannerTest {
 
     assertEquals(0, spread(loads(brokers, after, r -> r)));
     assertEquals(1, spread(loads(brokers, after, r -> r.subList(0, 1))));
+  }
+
+  @Test
+  void resizingOnlyAddsOrRemovesReplicasAndKeepsLeadersAndRacks() {
+    for (int seed = 0; seed < SEEDS; seed++) {
+      Random random = new Random(seed);
+      List<Broker> brokers = brokers(6, 3);
+      Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 5);
+      Map<PartitionId, Partition> selected = new HashMap<>();
+      before.forEach(
+          (id, replicas) ->
+              selected.put(id, state(replicas.get(random.nextInt(replicas.size())), replicas)));
+      selected.keySet().removeIf(id -> !id.topic().equals("topic-0"));
+      int factor = 1 + random.nextInt(5);
+
+      List<Move> moves = ReassignmentPlanner.resize(brokers, before, selected, factor);
+
+      assertEquals(
+          selected.values().stream().filter(p -> p.isrNodes().size() != factor).count(),
+          moves.size(),
+          "seed " + seed);
+      for (Move move : moves) {
+        int added = Math.max(0, factor - move.from().size());
+        assertEquals(factor, Set.copyOf(move.to()).size(), "seed " + seed);
+        assertEquals(added, move.adding().size(), "seed " + seed);
+        assertTrue(
+            move.to().contains(Objects.requireNonNull(selected.get(move.partition())).leaderId()),
+            "seed " + seed);
+        assertTrue(added == 0 || move.to().get(0).equals(move.from().get(0)), "seed " + seed);
+        assertEquals(
+            Math.min(Math.min(3, factor), racksOf(move.from(), 3) + added),
+            racksOf(move.to(), 3),
+            "seed " + seed);
+      }
+    }
+  }
+
+  @Test
+  void newReplicasOfATopicAreSpreadOverTheBrokers() {
+    Map<PartitionId, List<Integer>> before = new HashMap<>();
+    Map<PartitionId, Partition> selected = new HashMap<>();
+    for (int i = 0; i < 6; i++) {
+      before.put(new PartitionId("orders", i), List.of(0));
+      before.put(new PartitionId("other", i), List.of(1, 2));
+      selected.put(new PartitionId("orders", i), state(0, List.of(0)));
+    }
+
+    List<Move> moves = ReassignmentPlanner.resize(brokers(4, 0), before, selected, 2);
+
+    assertEquals(
+        Map.of(1, 2, 2, 2, 3, 2), ClusterReplicaAssignment.countByBroker(moves, Move::adding));
+  }
+
+  @Test
+  void shrinkingRemovesReplicasThatAreDownOrOutOfSyncFirst() {
+    PartitionId id = new PartitionId("orders", 0);
+
+    List<Move> moves =
+        ReassignmentPlanner.resize(
+            brokers(4, 2), Map.of(id, List.of(9, 1, 2, 0)), Map.of(id, state(0, List.of(2, 0))), 2);
+
+    assertEquals(List.of(2, 0), moves.get(0).to());
+  }
+
+  private static Partition state(int leader, List<Integer> isr) {
+    return new Partition((short) 0, 0, leader, 0, isr, isr, List.of());
   }
 
   /** Returns brokers with ids from 0, which are assigned to the racks in turn. */
