@@ -35,6 +35,7 @@
       @template.components.stat(label = "Members", value = number(model.members().total()), detail = model.assignor() == null ? null : (consumes ? "Assignor: " : "Protocol: ") + model.assignor())
       @if(consumes)
         @template.components.stat(label = "Lag", value = number(model.lag()), detail = "Records in " + count(model.topics().size(), "topic"))
+        @template.components.stat(label = "Consume rate", value = rate(model.consumeRate()), detail = "Records, by its commits")
         @template.components.stat(label = "Time lag", value = oldest == null ? duration(null) : oldest.timeLagText(), detail = model.partitions().pageCount() > 1 || input.topic() != null ? "Largest of the partitions shown" : "Oldest unconsumed record")
       @endif
     </dl>
@@ -45,6 +46,21 @@
   @if(consumes && model.type() != GroupType.ZOOKEEPER && !model.id().isEmpty())
     @template.components.chartPanel(page = page, content = @`
       @template.components.chart(page = page, title = "Lag", metric = "lag", group = model.id())
+      @template.components.chart(page = page, title = "Consume rate", metric = "records_out", group = model.id())
     `)
+  @endif
+  @if(!page.isReadOnly() && !model.topics().isEmpty())
+    <section class="card padded">
+      <h2>Delete the offsets of a topic</h2>
+      @template.components.actionForm(page = page, action = address.url("offsets"), method = "DELETE", cssClass = "form inline", content = @`
+        <label>Topic
+          <select name="topic">
+            @for(String topic : model.topics())<option selected="${topic.equals(input.topic())}">${topic}</option>@endfor
+          </select>
+        </label>
+        <button class="danger">Delete offsets</button>
+      `)
+      <p class="muted">For a topic that the group no longer consumes, so that its lag is no longer counted.</p>
+    </section>
   @endif
 `)

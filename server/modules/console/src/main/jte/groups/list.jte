@@ -6,7 +6,7 @@
 @param GroupListPage model
 @template.layout(page = page, title = "Groups", content = @`
   <header class="page-header">
-    <div><h1>Groups</h1><p class="muted">${count(model.groups().total(), "group")}</p></div>
+    <div><h1>Groups</h1><p class="muted" id="group-count">${count(model.groups().total(), "group")}</p></div>
   </header>
-  @template.groups.table(page = page, input = input, model = model)
+  @template.groups.table(page = page, input = input, model = model, alsoRefresh = "#group-count")
 `)

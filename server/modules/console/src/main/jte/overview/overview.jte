@@ -17,8 +17,8 @@
         @template.components.stat(label = "Brokers up", value = kafka.brokersUp().size() + " of " + kafka.brokers().size(), detail = kafka.controllerId() == null ? "controller not known" : "controller is node " + kafka.controllerId())
         @template.components.stat(label = "Topics", value = number(kafka.topics()), detail = kafka.internalTopics() == 0 ? "none internal" : "and " + kafka.internalTopics() + " internal")
         @template.components.stat(label = "Partitions", value = number(kafka.partitions()), detail = kafka.partitionState())
-        !{var throughput = kafka.throughput();}
-        @template.components.stat(label = "Records in", value = throughput == null ? "–" : number(Math.round(throughput.recordsPerSecond())) + "/s", detail = throughput == null || throughput.bytesPerSecond() == null ? null : "≈ " + bytes(Math.round(throughput.bytesPerSecond())) + "/s")
+        @template.overview.traffic(label = "Records in", traffic = kafka.throughput())
+        @template.overview.traffic(label = "Records out", traffic = kafka.consumption())
         @template.components.stat(label = "Lag", value = number(kafka.totalLag()), detail = kafka.groups() == null ? null : "records, in " + count(kafka.groups(), "group"))
       </dl>
       @if(kafka.topics() == 0 && !kafka.brokersUp().isEmpty())
@@ -38,10 +38,13 @@
     @template.components.chartPanel(page = page, content = @`
       @if(model.mayDescribeCluster())
         @template.components.chart(page = page, title = "Records in", metric = "records_in")
-        @template.components.chart(page = page, title = "Lag by group", metric = "lag")
+        @template.components.chart(page = page, title = "Consume rate by group", metric = "records_out")
         @template.components.chart(page = page, title = "Bytes in (estimated)", metric = "bytes_in")
+        @template.components.chart(page = page, title = "Bytes out to groups (estimated)", metric = "bytes_out")
+        @template.components.chart(page = page, title = "Lag by group", metric = "lag")
         @template.components.chart(page = page, title = "Unhealthy partitions", metric = "unhealthy_partitions")
       @else
+        @template.components.chart(page = page, title = "Consume rate by group", metric = "records_out")
         @template.components.chart(page = page, title = "Lag by group", metric = "lag")
       @endif
     `)

@@ -208,6 +208,21 @@ class GroupRoutesTest {
           .expectText("Stop all its clients");
       console.api("DELETE", "/groups/" + group, "").expect(409).expectText("Stop all its clients");
       assertEquals(List.of(), committed(group));
+
+      String former = "former-" + protocol;
+      admin.createTopics(List.of(topic(former, 1))).all().get();
+      WebConsoleTestClient.await(() -> console.get("/api/v1/topics/" + former).status() == 200);
+      consumer.commitSync(
+          Map.of(
+              new TopicPartition("orders", 0),
+              new OffsetAndMetadata(1),
+              new TopicPartition(former, 0),
+              new OffsetAndMetadata(0)));
+      String offsetsOf = "/groups/" + group + "/offsets?topic=";
+      console.api("DELETE", offsetsOf + "orders", "").expect(409).expectText("still subscribes");
+      console.api("DELETE", offsetsOf + former, "").expect(200);
+      console.api("DELETE", offsetsOf + former, "").expect(404);
+      assertEquals(List.of(1L), committed(group));
     }
   }
 
@@ -305,6 +320,8 @@ class GroupRoutesTest {
             .partitionsToOffsetInfo("shared")
             .get();
     assertEquals(2, Objects.requireNonNull(offsets.get(partition)).startOffset());
+    console.api("DELETE", "/groups/shared/offsets?topic=orders", "").expect(200);
+    assertEquals("[]", console.api("/groups/shared").get("topics").toString());
     console.api("DELETE", "/groups/shared", "").expect(200);
     assertFalse(groupIds().contains("shared"));
   }
@@ -328,6 +345,7 @@ class GroupRoutesTest {
       assertEquals(List.of(), node.clientOf("bob").api("/groups").findValuesAsText("id"));
       node.clientOf("bob").get("/api/v1" + url).expect(403);
       setOffset(console, offsetsUrl, 0, 1).expect(409);
+      console.api("DELETE", offsetsUrl + "&topic=orders", "").expect(409);
 
       zooKeeper.delete("/consumers/legacy/ids/legacy_host-1", -1);
       console
@@ -336,6 +354,8 @@ class GroupRoutesTest {
       assertEquals("1", readZnode(zooKeeper, "/consumers/legacy/offsets/orders/0"));
       assertEquals("2", readZnode(zooKeeper, "/consumers/legacy/offsets/orders/1"));
 
+      console.api("DELETE", offsetsUrl + "&topic=orders", "").expect(200);
+      assertNull(zooKeeper.exists("/consumers/legacy/offsets/orders", false));
       console.api("DELETE", "/groups/legacy%2Foffsets?storage=zookeeper", "").expect(404);
       assertNotNull(zooKeeper.exists("/consumers/legacy/offsets", false));
       console.api("DELETE", url, "").expect(200);

@@ -121,6 +121,30 @@ class HistoryRoutesTest {
   }
 
   @Test
+  void consumeRateAndBytesOutAddUpToWhatAGroupCommitted() throws Exception {
+    long size = Files.size(directory.resolve("kafka/payroll-0/00000000000000000000.log"));
+    try (Admin admin = node.admin()) {
+      for (long offset : List.of(0L, 100L)) {
+        admin
+            .alterConsumerGroupOffsets(
+                "reader", Map.of(new TopicPartition("payroll", 0), new OffsetAndMetadata(offset)))
+            .all()
+            .get();
+        WebConsoleTestClient.await(
+            () -> latest(superUser, "lag?group=reader").equals(Map.of("Total", 100.0 - offset)));
+      }
+
+      assertEquals(100, integral("records_out?group=reader"), 0.1);
+      assertEquals((double) size, integral("bytes_out?topic=payroll"), size / 10.0);
+      assertTrue(superUser.api("/groups/reader").get("consumeRate").isNumber());
+      assertFalse(latest(node.clientOf("alice"), "records_out").containsKey("reader"));
+
+      admin.deleteConsumerGroups(List.of("reader")).all().get();
+      WebConsoleTestClient.await(() -> !latest(superUser, "lag").containsKey("reader"));
+    }
+  }
+
+  @Test
   void clusterChartsReturnDataForEveryTimeRange() {
     for (String range : List.of("1h", "6h", "24h", "7d", "15d")) {
       assertEquals(Map.of("Live brokers", 1.0), latest(superUser, "live_brokers?range=" + range));
@@ -158,6 +182,9 @@ class HistoryRoutesTest {
             "records_in?topic=payroll",
             "records_in",
             "bytes_in?topic=orders",
+            "bytes_out?topic=orders",
+            "records_out?topic=payroll",
+            "records_out?group=audit",
             "size?topic=orders",
             "size?broker=1",
             "live_brokers",

@@ -88,7 +88,7 @@ final class ConsoleApplication implements AutoCloseable {
         TopicRoutes::addTo,
         routes -> MessageRoutes.addTo(routes, cluster),
         routes -> SchemaRoutes.addTo(routes, cluster),
-        routes -> GroupRoutes.addTo(routes, cluster),
+        routes -> GroupRoutes.addTo(routes, cluster, history::consumeRates),
         routes -> BrokerRoutes.addTo(routes, cluster),
         routes -> ZooKeeperRoutes.addTo(routes, cluster),
         routes -> AccessRoutes.addTo(routes, cluster));

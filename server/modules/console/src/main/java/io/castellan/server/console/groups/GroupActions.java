@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Sets the offsets of groups and deletes groups. */
+/** Sets and deletes the offsets of groups, and deletes groups. */
 public final class GroupActions {
   private GroupActions() {}
 
@@ -35,6 +35,33 @@ public final class GroupActions {
     GroupUrlParameters address() {
       return new GroupUrlParameters(group, storage);
     }
+  }
+
+  record TopicOffsets(
+      @OpenApiDescription(GroupUrlParameters.GROUP_DESCRIPTION) String group,
+      @OpenApiDescription(GroupUrlParameters.STORAGE_DESCRIPTION)
+          GroupUrlParameters.@Nullable OffsetStorage storage,
+      String topic) {
+    GroupUrlParameters address() {
+      return new GroupUrlParameters(group, storage);
+    }
+  }
+
+  static String deleteOffsets(GroupAdminFactory stores, UserSession session, TopicOffsets input) {
+    GroupAdmin store = stores.open(session, input.address());
+    GroupAdmin.Snapshot snapshot = store.load(input.address().id());
+    List<Integer> partitions =
+        snapshot.offsets().keySet().stream()
+            .filter(id -> id.topic().equals(input.topic()))
+            .map(PartitionId::partition)
+            .toList();
+    String group = input.address().displayName();
+    if (partitions.isEmpty()) {
+      throw ConsoleException.notFound(
+          "Group " + group + " has no offsets in " + input.topic() + ".");
+    }
+    store.deleteOffsets(snapshot, input.topic(), partitions);
+    return "Deleted the offsets of group " + group + " in " + input.topic() + ".";
   }
 
   static String setOffsets(GroupAdminFactory stores, UserSession session, NewOffsets input) {

@@ -49,6 +49,13 @@ interface GroupAdmin {
   /** Sets offsets of a group that has no members. */
   void setOffsets(ListedGroup group, Map<PartitionId, Long> offsets);
 
+  /**
+   * Deletes a group's offsets in a topic to which no member subscribes.
+   *
+   * @param partitions all partitions of the topic in which the group has an offset
+   */
+  void deleteOffsets(Snapshot group, String topic, List<Integer> partitions);
+
   /** Deletes a group that has no members, and its offsets. */
   void delete(ListedGroup group);
 }

@@ -35,6 +35,8 @@ public record GroupDetails(
     @OpenApiDescription("The id of the coordinating broker; null in ZooKeeper")
         @Nullable Integer coordinator,
     @OpenApiDescription("In records, over all topics") @Nullable Long lag,
+    @OpenApiDescription("Records per second, between the last two history samples")
+        @Nullable Double consumeRate,
     @OpenApiDescription("The topics in which the group has offsets or assigned partitions")
         List<String> topics,
     ListPage<PartitionLag> partitions,
@@ -108,7 +110,8 @@ public record GroupDetails(
         .orElse(null);
   }
 
-  static GroupDetails fetch(GroupAdminFactory stores, UserSession session, Selection input) {
+  static GroupDetails fetch(
+      GroupAdminFactory stores, ConsumeRates rates, UserSession session, Selection input) {
     GroupAdmin.Snapshot snapshot = stores.open(session, input.address()).load(input.address().id());
     ListedGroup group = snapshot.group();
     GroupDescription description = snapshot.description();
@@ -141,6 +144,7 @@ public record GroupDetails(
         description.assignor().isEmpty() ? null : description.assignor(),
         group.coordinatorId() < 0 ? null : group.coordinatorId(),
         ends.totalLag(offsets),
+        group.type() == GroupType.ZOOKEEPER ? null : rates.total(group.id(), all),
         all.stream().map(PartitionId::topic).distinct().toList(),
         partitionLags(session.kafka(), page, offsets, ends, owners),
         ListPage.of(

@@ -39,7 +39,8 @@ public record GroupListPage(ListPage<GroupSummary> groups, List<String> warnings
       @Nullable Integer page,
       @Nullable Integer pageSize) {}
 
-  static GroupListPage fetch(GroupAdminFactory stores, UserSession session, Search input) {
+  static GroupListPage fetch(
+      GroupAdminFactory stores, ConsumeRates rates, UserSession session, Search input) {
     if (input.topic() != null) {
       // Look up the topic only to check access: this throws unless the user may describe it.
       session.kafka().topic(input.topic());
@@ -56,7 +57,8 @@ public record GroupListPage(ListPage<GroupSummary> groups, List<String> warnings
 
     // Members and offsets are fetched only for the groups on the requested page, unless sorting or
     // filtering needs them for all groups.
-    GroupSummarizer summarizer = new GroupSummarizer(session.kafka(), input.topic(), warnings::add);
+    GroupSummarizer summarizer =
+        new GroupSummarizer(session.kafka(), rates, input.topic(), warnings::add);
     Function<ListedGroup, GroupAdmin> storeOf = group -> Objects.requireNonNull(all.get(group));
     SortKey sort = Objects.requireNonNullElse(input.sort(), SortKey.NAME);
     ListPage<GroupSummary> page;

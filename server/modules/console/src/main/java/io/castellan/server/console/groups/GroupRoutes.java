@@ -10,10 +10,10 @@ public final class GroupRoutes {
   private GroupRoutes() {}
 
   /** Registers the console's HTTP routes for consumer groups. */
-  public static void addTo(RouteTable routes, ClusterConnectionConfig cluster) {
+  public static void addTo(RouteTable routes, ClusterConnectionConfig cluster, ConsumeRates rates) {
     GroupAdminFactory stores = new GroupAdminFactory(cluster);
     RouteHandler<GroupListPage.Search, GroupListPage> list =
-        (session, input) -> GroupListPage.fetch(stores, session, input);
+        (session, input) -> GroupListPage.fetch(stores, rates, session, input);
     routes
         .query("/groups", "List groups", GroupListPage.Search.class, GroupListPage.class, list)
         .page("groups/list.jte");
@@ -31,7 +31,7 @@ public final class GroupRoutes {
             "Describe a group, its members and its lag",
             GroupDetails.Selection.class,
             GroupDetails.class,
-            (session, input) -> GroupDetails.fetch(stores, session, input))
+            (session, input) -> GroupDetails.fetch(stores, rates, session, input))
         .page("groups/details.jte");
     routes
         .query(
@@ -60,6 +60,20 @@ public final class GroupRoutes {
                 "The group's consumers will skip records or process them again. The current offsets"
                     + " are not kept.")
         .thenShow(input -> input.address().url());
+    routes
+        .action(
+            "DELETE",
+            "/groups/{group}/offsets",
+            "Delete a group's offsets in a topic that it no longer consumes",
+            GroupActions.TopicOffsets.class,
+            (session, input) -> GroupActions.deleteOffsets(stores, session, input))
+        .describedAs(
+            input -> "Delete the offsets of " + describe(input.address()) + " in " + input.topic())
+        .confirm(
+            input ->
+                "If the group consumes this topic again, it starts where auto.offset.reset says. Its offsets in other topics stay.")
+        // A coordinator may remove a group with its last offsets, so its page might be gone.
+        .thenShow(input -> "/groups");
     routes
         .action(
             "DELETE",

@@ -23,6 +23,7 @@ final class GroupSummarizer {
   private static final int MAX_BUFFERED_OFFSETS = 20_000;
 
   private final TopicEndOffsets endOffsets;
+  private final ConsumeRates rates;
   private final @Nullable String topic;
   private final Consumer<String> onFailure;
   private final Map<Row, Map<PartitionId, Position>> buffered = new HashMap<>();
@@ -34,6 +35,7 @@ final class GroupSummarizer {
     private @Nullable Integer members;
     private @Nullable Integer topics;
     private @Nullable Long lag;
+    private @Nullable Double consumeRate;
     private boolean consumesTopic;
   }
 
@@ -43,8 +45,13 @@ final class GroupSummarizer {
    * @param topic if not null, only groups that consume this topic are listed, and only their lag on
    *     this topic is counted
    */
-  GroupSummarizer(KafkaClusterClient kafka, @Nullable String topic, Consumer<String> onFailure) {
+  GroupSummarizer(
+      KafkaClusterClient kafka,
+      ConsumeRates rates,
+      @Nullable String topic,
+      Consumer<String> onFailure) {
     this.endOffsets = new TopicEndOffsets(kafka, onFailure);
+    this.rates = rates;
     this.topic = topic;
     this.onFailure = onFailure;
   }
@@ -62,12 +69,13 @@ final class GroupSummarizer {
             (store, ofStore) -> {
               Map<String, Row> byId = new HashMap<>();
               ofStore.forEach(group -> byId.put(group.id(), rows.get(group)));
+              boolean inKafka = ofStore.get(0).type() != GroupType.ZOOKEEPER;
               Function<String, Row> rowOf = id -> byId.getOrDefault(id, new Row());
               GroupScan.forEach(
                   store,
                   ofStore,
                   (id, description) -> addMembers(rowOf.apply(id), description),
-                  progress -> addOffsets(rowOf.apply(progress.group()), progress.positions()),
+                  progress -> addOffsets(rowOf.apply(progress.group()), progress, inKafka),
                   onFailure);
             });
     computeBufferedLags();
@@ -84,7 +92,8 @@ final class GroupSummarizer {
                     row.state != null || group.state().isEmpty() ? row.state : group.state(),
                     row.members,
                     row.topics,
-                    row.lag));
+                    row.lag,
+                    row.consumeRate));
           }
         });
     return summaries;
@@ -96,7 +105,8 @@ final class GroupSummarizer {
     row.consumesTopic = description.assignedTopics().anyMatch(name -> name.equals(topic));
   }
 
-  private void addOffsets(Row row, Map<PartitionId, Position> offsets) {
+  private void addOffsets(Row row, GroupScan.Progress progress, boolean inKafka) {
+    Map<PartitionId, Position> offsets = progress.positions();
     row.topics =
         (int)
             offsets.entrySet().stream()
@@ -107,6 +117,7 @@ final class GroupSummarizer {
     Map<PartitionId, Position> relevant = new HashMap<>(offsets);
     relevant.keySet().removeIf(id -> topic != null && !id.topic().equals(topic));
     row.consumesTopic |= !relevant.isEmpty();
+    row.consumeRate = inKafka ? rates.total(progress.group(), relevant.keySet()) : null;
     buffered.put(row, relevant);
     bufferedOffsets += offsets.size();
     if (bufferedOffsets > MAX_BUFFERED_OFFSETS) {

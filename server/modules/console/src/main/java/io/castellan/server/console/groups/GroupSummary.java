@@ -13,7 +13,9 @@ public record GroupSummary(
     @OpenApiDescription("The number of topics in which the group has offsets")
         @Nullable Integer topics,
     @OpenApiDescription("In records; null if the group has no offsets or assigned partitions")
-        @Nullable Long lag) {
+        @Nullable Long lag,
+    @OpenApiDescription("Records per second, between the last two history samples")
+        @Nullable Double consumeRate) {
 
   /** Returns the URL parameters that identify the group in the console. */
   public GroupUrlParameters address() {

@@ -4,8 +4,10 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
 import io.castellan.kafka.protocol.message.DeleteGroups;
+import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetCommit;
+import io.castellan.kafka.protocol.message.OffsetDelete;
 import io.castellan.server.console.client.CommittedOffsets;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
@@ -240,6 +242,46 @@ final class KafkaGroupAdmin implements GroupAdmin {
                       new PartitionId(topic.topicName(), p.partitionIndex()), p.errorCode()));
     }
     return errors;
+  }
+
+  @Override
+  public void deleteOffsets(Snapshot snapshot, String topic, List<Integer> partitions) {
+    ListedGroup group = snapshot.group();
+    List<Short> errors = new ArrayList<>();
+    if (group.type() == GroupType.SHARE) {
+      var request =
+          new DeleteShareGroupOffsets.Request(
+              group.id(), List.of(new DeleteShareGroupOffsets.Request.Topic(topic)));
+      var response =
+          kafka.send(
+              group.coordinatorId(), KafkaCall.of(request, DeleteShareGroupOffsets.Response.class));
+      errors.add(response.errorCode());
+      response.responses().forEach(result -> errors.add(result.errorCode()));
+    } else {
+      var indexes = partitions.stream().map(OffsetDelete.Request.Partition::new).toList();
+      var request =
+          new OffsetDelete.Request(
+              group.id(), List.of(new OffsetDelete.Request.Topic(topic, indexes)));
+      var response =
+          kafka.send(group.coordinatorId(), KafkaCall.of(request, OffsetDelete.Response.class));
+      errors.add(response.errorCode());
+      response
+          .topics()
+          .forEach(result -> result.partitions().forEach(p -> errors.add(p.errorCode())));
+    }
+    for (short error : errors) {
+      if (error == ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC.code()) {
+        throw ConsoleException.conflict(
+            "Group "
+                + group.id()
+                + " still subscribes to "
+                + topic
+                + ". Stop the consumers of that topic first.");
+      }
+      rejectIfActive(group, error, "delete offsets of");
+      KafkaErrorTranslator.check(
+          error, null, "delete the offsets of group " + group.id() + " in " + topic);
+    }
   }
 
   @Override

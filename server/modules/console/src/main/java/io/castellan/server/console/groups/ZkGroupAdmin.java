@@ -221,6 +221,14 @@ final class ZkGroupAdmin implements GroupAdmin {
   }
 
   @Override
+  public void deleteOffsets(Snapshot snapshot, String topic, List<Integer> partitions) {
+    if (snapshot.isActive()) {
+      throw snapshot.group().stillActive("delete offsets of");
+    }
+    ZnodeSubtreeDeleter.run(zooKeeper, path(snapshot.group(), "offsets/" + topic), ANY_VERSION);
+  }
+
+  @Override
   public void delete(ListedGroup group) {
     ZnodeSubtreeDeleter.run(zooKeeper, root + "/" + group.id(), ANY_VERSION);
   }

@@ -7,7 +7,9 @@ public enum ChartedMetric {
   SIZE(Unit.BYTES, true),
   UNHEALTHY_PARTITIONS(Unit.COUNT, false),
   LIVE_BROKERS(Unit.COUNT, false),
-  LAG(Unit.RECORDS, true);
+  LAG(Unit.RECORDS, true),
+  RECORDS_OUT(Unit.RECORDS_PER_SECOND, true),
+  BYTES_OUT(Unit.BYTES_PER_SECOND, true);
 
   /** The unit of a chart's values. */
   public enum Unit {
@@ -26,6 +28,11 @@ public enum ChartedMetric {
   ChartedMetric(Unit unit, boolean perTopic) {
     this.unit = unit;
     this.perTopic = perTopic;
+  }
+
+  /** Returns whether the metric is kept for each group. */
+  boolean isPerGroup() {
+    return this == LAG || this == RECORDS_OUT;
   }
 
   /** Returns whether the metric is also kept for each topic. */

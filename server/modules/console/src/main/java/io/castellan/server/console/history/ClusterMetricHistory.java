@@ -56,7 +56,7 @@ public final class ClusterMetricHistory implements AutoCloseable {
   private boolean closed;
 
   /**
-   * The incoming traffic of all topics that are not internal.
+   * The incoming traffic of all topics that are not internal, or what all groups consume.
    *
    * @param bytesPerSecond null if the sizes of the logs are not known
    */
@@ -131,13 +131,28 @@ public final class ClusterMetricHistory implements AutoCloseable {
    * is not known.
    */
   public @Nullable Throughput latestThroughput() {
+    return latest(Measure.RECORDS_IN, Measure.BYTES_IN);
+  }
+
+  /** Like {@link #latestThroughput}, for what all groups consumed. */
+  public @Nullable Throughput latestConsumption() {
+    return latest(Measure.RECORDS_OUT, Measure.BYTES_OUT);
+  }
+
+  /** Returns a group's latest records per second, by topic; empty if they are not known. */
+  public Map<String, Double> consumeRates(String group) {
+    ClusterMetricSample sample = isCurrent() ? latestSample : null;
+    return sample == null ? Map.of() : sample.consumeRates().getOrDefault(group, Map.of());
+  }
+
+  private @Nullable Throughput latest(Measure recordRate, Measure byteRate) {
     MetricHistoryStore current = isCurrent() ? store() : null;
     if (current == null) {
       return null;
     }
     Map<TimeSeriesKey, Float> latest = current.latest(key -> key.subject().isEmpty());
-    Float records = latest.get(TimeSeriesKey.ofCluster(Measure.RECORDS_IN));
-    Float bytes = latest.get(TimeSeriesKey.ofCluster(Measure.BYTES_IN));
+    Float records = latest.get(TimeSeriesKey.ofCluster(recordRate));
+    Float bytes = latest.get(TimeSeriesKey.ofCluster(byteRate));
     return records == null
         ? null
         : new Throughput(records, bytes == null ? null : bytes.doubleValue());

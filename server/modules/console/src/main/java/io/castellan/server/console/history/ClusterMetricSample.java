@@ -11,6 +11,7 @@ import java.util.Map;
  * @param metadata the live brokers and all topics
  * @param logDirs empty if that user may not describe the cluster
  * @param lags the lag in records, by group and then by topic
+ * @param consumeRates the records per second since the previous sample, by group and then by topic
  * @param lastActiveMs the time of the last sample in which a group had members or its offsets had
  *     moved; a group that was never seen so is missing
  * @param warnings what is missing from this sample
@@ -20,6 +21,7 @@ public record ClusterMetricSample(
     Metadata.Response metadata,
     LogDirUsage logDirs,
     Map<String, Map<String, Long>> lags,
+    Map<String, Map<String, Double>> consumeRates,
     Map<String, Long> lastActiveMs,
     List<String> warnings) {
 

@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 
 /**
  * Samples a Kafka cluster's metrics by sending the same requests that an admin client would. Not
@@ -30,6 +31,7 @@ final class ClusterMetricSampler {
   private final KafkaClusterClient kafka;
   private final boolean restricted;
   private final TopicTrafficTracker traffic;
+  private final ConsumptionTracker consumption = new ConsumptionTracker();
   private final LagSampler groups;
 
   /**
@@ -53,7 +55,7 @@ final class ClusterMetricSampler {
     this.kafka = kafka;
     this.restricted = restricted;
     traffic = new TopicTrafficTracker(emptyAtMs);
-    groups = new LagSampler(kafka, traffic);
+    groups = new LagSampler(kafka, traffic, consumption);
   }
 
   /**
@@ -76,6 +78,7 @@ final class ClusterMetricSampler {
     Map<PartitionId, Long> sizes = logDirs.partitionSizes();
     Map<String, PartitionTrafficEstimator.Rate> rates =
         traffic.update(kafka, nowMs, metadata.topics(), sizes, warnings::add);
+    consumption.start(nowMs);
     Map<String, Map<String, Long>> lags =
         metadata.topics().isEmpty()
             ? Map.of()
@@ -93,10 +96,35 @@ final class ClusterMetricSampler {
     // Without Describe permission on the cluster, the console's Kafka user may see only some of the
     // topics. The cluster-wide traffic rate is then recorded as unknown.
     putRate(values, "", mayDescribeCluster ? total : PartitionTrafficEstimator.Rate.UNKNOWN);
+    var consumed = consumption.rates();
+    Map<String, PartitionTrafficEstimator.Rate> consumedByTopic = new TreeMap<>();
+    consumed
+        .values()
+        .forEach(
+            topics ->
+                topics.forEach(
+                    (topic, rate) ->
+                        consumedByTopic.merge(topic, rate, PartitionTrafficEstimator.Rate::plus)));
+    PartitionTrafficEstimator.Rate totalOut =
+        consumedByTopic.values().stream()
+            .reduce(PartitionTrafficEstimator.Rate.ZERO, PartitionTrafficEstimator.Rate::plus);
+    boolean knowsOut = mayDescribeCluster && consumption.hasInterval();
+    put(
+        values,
+        TimeSeriesKey.ofCluster(Measure.RECORDS_OUT),
+        knowsOut ? totalOut.records() : Double.NaN);
+    put(
+        values,
+        TimeSeriesKey.ofCluster(Measure.BYTES_OUT),
+        knowsOut ? totalOut.bytes() : Double.NaN);
     putLags(values, lags);
     putTopics(values, rates, sizes);
+    consumedByTopic.forEach(
+        (topic, rate) -> put(values, TimeSeriesKey.of(Measure.BYTES_OUT, topic), rate.bytes()));
+    Map<String, Map<String, Double>> consumeRates = putConsumeRates(values, consumed);
     return new Result(
-        new ClusterMetricSample(nowMs, metadata, logDirs, lags, groups.lastActiveMs(), warnings),
+        new ClusterMetricSample(
+            nowMs, metadata, logDirs, lags, consumeRates, groups.lastActiveMs(), warnings),
         values,
         mayDescribeCluster);
   }
@@ -144,6 +172,26 @@ final class ClusterMetricSampler {
                 (topic, lag) -> values.put(TimeSeriesKey.ofLag(group, topic), lag.floatValue()));
           }
         });
+  }
+
+  /** Returns the records per second, by group and then by topic. */
+  private static Map<String, Map<String, Double>> putConsumeRates(
+      Map<TimeSeriesKey, Float> values,
+      Map<String, Map<String, PartitionTrafficEstimator.Rate>> consumed) {
+    Map<String, Map<String, Double>> records = new HashMap<>();
+    consumed.forEach(
+        (group, topics) ->
+            topics.forEach(
+                (topic, rate) -> {
+                  records.computeIfAbsent(group, id -> new HashMap<>()).put(topic, rate.records());
+                  if (group.length() <= MAX_GROUP_ID_LENGTH) {
+                    put(
+                        values,
+                        new TimeSeriesKey(Measure.RECORDS_OUT, group, topic),
+                        rate.records());
+                  }
+                }));
+    return records;
   }
 
   /**

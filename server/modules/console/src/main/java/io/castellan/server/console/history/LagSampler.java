@@ -13,10 +13,14 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** Samples the lag of every group, and remembers when each was last in use. Not thread-safe. */
+/**
+ * Samples the lag and the consume rate of every group, and remembers when each was last in use. Not
+ * thread-safe.
+ */
 final class LagSampler {
   private final KafkaClusterClient kafka;
   private final TopicTrafficTracker traffic;
+  private final ConsumptionTracker consumption;
 
   /** Like the end offsets, these are kept while a partition is offline. */
   private final Map<PartitionId, Long> startOffsets = new HashMap<>();
@@ -26,7 +30,9 @@ final class LagSampler {
   /** A changed {@code offsetSum} reveals consumers that assign their partitions themselves. */
   private record Activity(long offsetSum, long lastActiveMs) {}
 
-  LagSampler(KafkaClusterClient kafka, TopicTrafficTracker traffic) {
+  LagSampler(
+      KafkaClusterClient kafka, TopicTrafficTracker traffic, ConsumptionTracker consumption) {
+    this.consumption = consumption;
     this.kafka = kafka;
     this.traffic = traffic;
   }
@@ -49,9 +55,15 @@ final class LagSampler {
                   (partition, position) -> {
                     Long start = startOffsets.get(partition);
                     if (start != null) {
-                      long lag = position.lag(new LogRange(start, traffic.endOffset(partition)));
+                      LogRange log = new LogRange(start, traffic.endOffset(partition));
+                      consumption.add(
+                          progress.group(),
+                          partition,
+                          position,
+                          log,
+                          traffic.bytesPerRecord(partition, start));
                       lags.computeIfAbsent(progress.group(), id -> new TreeMap<>())
-                          .merge(partition.topic(), lag, Long::sum);
+                          .merge(partition.topic(), position.lag(log), Long::sum);
                     }
                   });
         },

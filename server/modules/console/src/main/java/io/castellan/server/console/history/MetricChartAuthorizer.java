@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * applied to the metric history.
  *
  * <p>It requires the same permissions as Kafka does for the same data. Offsets need Describe on the
- * topic. Lag needs Describe on the group and the topic. Sizes and totals need Describe on the
- * cluster.
+ * topic. Lag and consume rates need Describe on the group and the topic. Sizes and totals need
+ * Describe on the cluster.
  */
 final class MetricChartAuthorizer {
   private static final int MAX_LINES = 6;
@@ -53,7 +53,7 @@ final class MetricChartAuthorizer {
     }
     boolean needsCluster =
         switch (query.metric()) {
-          case LAG -> false;
+          case LAG, RECORDS_OUT -> false;
           case RECORDS_IN -> query.topic() == null;
           default -> true;
         };
@@ -78,6 +78,8 @@ final class MetricChartAuthorizer {
               ChartLineDefinition.of("Records in", TimeSeriesKey.of(Measure.RECORDS_IN, topic)));
       case BYTES_IN ->
           List.of(ChartLineDefinition.of("Bytes in", TimeSeriesKey.of(Measure.BYTES_IN, topic)));
+      case BYTES_OUT ->
+          List.of(ChartLineDefinition.of("Bytes out", TimeSeriesKey.of(Measure.BYTES_OUT, topic)));
       case SIZE ->
           List.of(
               ChartLineDefinition.of(
@@ -95,32 +97,36 @@ final class MetricChartAuthorizer {
           List.of(
               ChartLineDefinition.of(
                   "Live brokers", TimeSeriesKey.ofCluster(Measure.LIVE_BROKERS)));
-      case LAG -> {
+      case LAG, RECORDS_OUT -> {
+        Measure measure = query.metric() == ChartedMetric.LAG ? Measure.LAG : Measure.RECORDS_OUT;
         if (query.group() == null) {
-          yield lagByGroup(
-              kafka, store, topic.isEmpty() ? visibleTopics(kafka) : Set.of(topic), latest);
+          yield byGroup(
+              kafka,
+              store,
+              measure,
+              topic.isEmpty() ? visibleTopics(kafka) : Set.of(topic),
+              latest);
         }
         yield topic.isEmpty()
-            ? lagOfGroup(kafka, store, query.group())
-            : List.of(ChartLineDefinition.of(topic, TimeSeriesKey.ofLag(query.group(), topic)));
+            ? ofGroup(kafka, store, measure, query.group())
+            : List.of(
+                ChartLineDefinition.of(topic, new TimeSeriesKey(measure, query.group(), topic)));
       }
     };
   }
 
   /**
-   * Returns the chart lines for a group: its total lag, and its lag in the topics where it lags
-   * most. Only topics that the viewer may describe are included.
+   * Returns the chart lines for a group: its total, and the topics with the largest values. Only
+   * topics that the viewer may describe are included.
    */
-  private static List<ChartLineDefinition> lagOfGroup(
-      KafkaClusterClient kafka, MetricHistoryStore store, String group) {
+  private static List<ChartLineDefinition> ofGroup(
+      KafkaClusterClient kafka, MetricHistoryStore store, Measure measure, String group) {
     Set<String> topics = visibleTopics(kafka);
     Predicate<TimeSeriesKey> visible =
         key ->
-            key.measure() == Measure.LAG
-                && key.subject().equals(group)
-                && topics.contains(key.topic());
+            key.measure() == measure && key.subject().equals(group) && topics.contains(key.topic());
     List<ChartLineDefinition> lines = new ArrayList<>();
-    lines.add(new ChartLineDefinition("Total", TimeSeriesKey.ofLag(group, ""), visible));
+    lines.add(new ChartLineDefinition("Total", new TimeSeriesKey(measure, group, ""), visible));
     List<TimeSeriesKey> largest = largestFirst(store.latest(visible), MAX_LINES - 1);
     if (largest.size() > 1) {
       largest.stream()
@@ -131,17 +137,18 @@ final class MetricChartAuthorizer {
   }
 
   /**
-   * Returns a chart line for each of the groups with the largest lag in the given topics. Half of
-   * the lines are kept for groups that are in use, because abandoned ones have the largest lag.
+   * Returns a chart line for each of the groups with the largest values in the given topics. Half
+   * of the lines are kept for groups that are in use, because abandoned ones have the largest lag.
    * Groups that the viewer may not describe are left out.
    */
-  private static List<ChartLineDefinition> lagByGroup(
+  private static List<ChartLineDefinition> byGroup(
       KafkaClusterClient kafka,
       MetricHistoryStore store,
+      Measure measure,
       Set<String> topics,
       @Nullable ClusterMetricSample latest) {
     Predicate<TimeSeriesKey> inTopics =
-        key -> key.measure() == Measure.LAG && topics.contains(key.topic());
+        key -> key.measure() == measure && topics.contains(key.topic());
     Map<String, Float> totals = new TreeMap<>();
     store.latest(inTopics).forEach((key, lag) -> totals.merge(key.subject(), lag, Float::sum));
     List<String> largest = largestFirst(totals, MAX_CANDIDATE_GROUPS);
@@ -166,7 +173,7 @@ final class MetricChartAuthorizer {
             group ->
                 new ChartLineDefinition(
                     group,
-                    TimeSeriesKey.ofLag(group, ""),
+                    new TimeSeriesKey(measure, group, ""),
                     inTopics.and(key -> key.subject().equals(group))))
         .toList();
   }

@@ -61,7 +61,8 @@ public record MetricChartData(
     String notice = reasonOff != null ? reasonOff : history.reasonIncomplete();
     if (notice == null && series.isEmpty()) {
       notice =
-          (query.metric() == ChartedMetric.LAG
+          (query.metric().isPerGroup()
+                      || (query.metric() == ChartedMetric.BYTES_OUT && query.topic() != null)
                   ? "No consumer groups were seen in this range."
                   : "No samples yet.")
               + " The console samples the cluster every "

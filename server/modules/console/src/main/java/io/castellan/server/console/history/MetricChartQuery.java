@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record MetricChartQuery(
     ChartedMetric metric,
-    @OpenApiDescription("Limits records_in, bytes_in, size or lag to a topic")
-        @Nullable String topic,
-    @OpenApiDescription("Limits lag to a group") @Nullable String group,
+    @OpenApiDescription("Limits a rate, size or lag to a topic") @Nullable String topic,
+    @OpenApiDescription("Limits lag or records_out to a group") @Nullable String group,
     @OpenApiDescription("Limits size to a broker") @Nullable Integer broker,
     @OpenApiDescription("How far back to go, such as 30m, 6h or 15d. The default is 1h")
         @Nullable String range) {
@@ -32,10 +31,10 @@ public record MetricChartQuery(
   void validate() {
     if (topic != null && !metric.isPerTopic()) {
       throw ConsoleException.badRequest(
-          "topic applies only to records_in, bytes_in, size and lag.");
+          "topic applies only to records_in, bytes_in, records_out, bytes_out, size and lag.");
     }
-    if (group != null && metric != ChartedMetric.LAG) {
-      throw ConsoleException.badRequest("group applies only to lag.");
+    if (group != null && !metric.isPerGroup()) {
+      throw ConsoleException.badRequest("group applies only to lag and records_out.");
     }
     if (broker != null && (metric != ChartedMetric.SIZE || topic != null)) {
       throw ConsoleException.badRequest(

@@ -195,9 +195,7 @@ final class MetricSampleTable {
     out.writeInt(row.values.length);
     int knownColumns = index == 0 ? 0 : rows.get(index - 1).values.length;
     for (TimeSeriesKey key : keys.subList(knownColumns, row.values.length)) {
-      out.writeUTF(key.measure().name());
-      out.writeUTF(key.subject());
-      out.writeUTF(key.topic());
+      key.write(out);
     }
     ByteBuffer values = ByteBuffer.allocate(row.values.length * Float.BYTES);
     values.asFloatBuffer().put(row.values);
@@ -212,9 +210,7 @@ final class MetricSampleTable {
     long timeMs = in.readLong();
     int width = in.readInt();
     while (keys.size() < width) {
-      columnOf(
-          new TimeSeriesKey(
-              TimeSeriesKey.Measure.valueOf(in.readUTF()), in.readUTF(), in.readUTF()));
+      columnOf(TimeSeriesKey.read(in));
     }
     ByteBuffer.wrap(in.readNBytes(width * Float.BYTES)).asFloatBuffer().get(appendEmptyRow(timeMs));
   }

@@ -35,6 +35,16 @@ final class PartitionTrafficEstimator {
     this.sizeBytes = sizeBytes;
   }
 
+  /** Returns the size of the latest records, or else the log's average; NaN if neither is known. */
+  double bytesPerRecord(long startOffset) {
+    if (bytesPerRecord > 0) {
+      return bytesPerRecord;
+    }
+    return sizeBytes == UNKNOWN_SIZE
+        ? Double.NaN
+        : sizeBytes / (double) Math.max(1, endOffset - startOffset);
+  }
+
   long endOffset() {
     return endOffset;
   }

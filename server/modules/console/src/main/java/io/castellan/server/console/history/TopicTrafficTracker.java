@@ -102,6 +102,12 @@ final class TopicTrafficTracker {
     }
   }
 
+  /** See {@link PartitionTrafficEstimator#bytesPerRecord}. */
+  double bytesPerRecord(PartitionId partition, long startOffset) {
+    PartitionTrafficEstimator progress = partitions.get(partition);
+    return progress == null ? Double.NaN : progress.bytesPerRecord(startOffset);
+  }
+
   /**
    * Returns the partition's last known end offset, even if the partition is now offline. Returns -1
    * if none is known.

@@ -30,9 +30,11 @@ public record KafkaClusterSummary(
         @Nullable Integer groups,
     @OpenApiDescription("In records, at the last history sample") @Nullable Long totalLag,
     @OpenApiDescription("Between the last two history samples; needs Describe on the cluster")
-        @Nullable Throughput throughput) {
-
-  static KafkaClusterSummary of(KafkaState kafka, @Nullable Throughput throughput) {
+        @Nullable Throughput throughput,
+    @OpenApiDescription("Like throughput, for what groups consumed according to their commits")
+        @Nullable Throughput consumption) {
+  static KafkaClusterSummary of(
+      KafkaState kafka, @Nullable Throughput throughput, @Nullable Throughput consumption) {
     List<Metadata.Response.Topic> topics = kafka.metadata().topics();
     int internal = (int) topics.stream().filter(Metadata.Response.Topic::isInternal).count();
     Map<PartitionHealth, Integer> partitions =
@@ -52,7 +54,8 @@ public record KafkaClusterSummary(
         partitions.getOrDefault(PartitionHealth.OFFLINE, 0),
         lags == null ? null : lags.size(),
         lags == null ? null : lags.stream().mapToLong(SampledGroupLag::lag).sum(),
-        throughput);
+        throughput,
+        consumption);
   }
 
   /** Returns the brokers that respond at their advertised addresses. */

@@ -68,7 +68,8 @@ public final class OverviewRoutes {
             ? null
             : KafkaClusterSummary.of(
                 snapshot.kafka(),
-                snapshot.mayDescribeCluster() ? history.latestThroughput() : null);
+                snapshot.mayDescribeCluster() ? history.latestThroughput() : null,
+                snapshot.mayDescribeCluster() ? history.latestConsumption() : null);
     return ClusterOverview.of(
         snapshot,
         problems,
