@@ -10,6 +10,7 @@
     @template.components.tab(page = page, href = "/brokers", label = "Brokers")
     @template.components.tab(page = page, href = "/brokers/reassignments", label = "Reassignment")
     @template.components.tab(page = page, href = "/brokers/configs", label = "Cluster-wide config")
+    @if(!page.hasZooKeeper())@template.components.tab(page = page, href = "/brokers/quorum", label = "Metadata quorum")@endif
   </nav>
   ${content}
 `)

@@ -19,12 +19,12 @@
       @for(BrokerHealth broker : kafka.brokers())
         <tr>
           <th scope="row">
-            <a href="${page.link(UrlBuilder.path("brokers", broker.id()))}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
+            <a href="${page.link(broker.fenced() && broker.replicas() == 0 ? "/brokers/quorum" : UrlBuilder.path("brokers", broker.id()))}" aria-label="Broker ${broker.id()}">${broker.id()}</a>
             @if(Integer.valueOf(broker.id()).equals(kafka.controllerId()))<span class="badge accent">Controller</span>@endif
           </th>
           <td>
             @if(broker.status() == BrokerHealth.Status.UP)<span class="badge ok">Up</span>
-            @elseif(broker.status() == BrokerHealth.Status.DOWN)<span class="badge error">Down</span>
+            @elseif(broker.status() == BrokerHealth.Status.DOWN)<span class="badge error">${broker.fenced() ? "Fenced" : "Down"}</span>
             @else<span class="badge error">Unreachable</span>@endif
           </td>
           <td class="mono">${broker.address() == null ? "–" : broker.address()}@if(broker.rack() != null) <span class="badge" title="Rack">${broker.rack()}</span>@endif</td>

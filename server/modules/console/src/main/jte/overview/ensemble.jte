@@ -8,7 +8,7 @@
 <section class="card ensemble" aria-labelledby="ensemble-title">
   <div class="toolbar">
     <h2 id="ensemble-title">${isZooKeeper ? "ZooKeeper ensemble" : "Metadata quorum"}</h2>
-    @if(isZooKeeper)<a href="${page.link("/zookeeper/ensemble")}" aria-label="Ensemble details">Details</a>@endif
+    <a href="${page.link(isZooKeeper ? "/zookeeper/ensemble" : "/brokers/quorum")}" aria-label="${isZooKeeper ? "Ensemble" : "Quorum"} details">Details</a>
   </div>
   @if(ensemble.members().isEmpty())
     <div class="empty"><p>Only a leader can list the voters, and there is none.</p></div>
@@ -20,7 +20,7 @@
         @for(var member : ensemble.members())
           <tr>
             @if(hasIds)<th scope="row">${member.id() == null ? "–" : member.id().toString()}</th>@endif
-            <td><span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "error"}" title="${member.failure()}">${member.role() == Role.UNKNOWN ? "no contact" : member.role().label()}</span></td>
+            <td><span class="badge role ${member.role() == Role.LEADER ? "accent" : member.role().isServing() ? "ok" : "error"}" title="${member.failure()}">${member.role() == Role.UNKNOWN ? "no contact" : member.role().label()}</span>@if(member.recordsBehind() != null) <span class="badge warning">Behind</span>@endif</td>
             <td class="mono">${member.address() == null ? "–" : member.address()}</td>
           </tr>
         @endfor

@@ -2,6 +2,7 @@ package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.common.ConsoleException;
@@ -117,10 +118,12 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Returns whether any one broker supports the API. It uses ApiVersions, which needs no ACL. */
   public boolean supports(ApiKey api) {
-    return sendToAnyBroker(BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID))
-        .apiKeys()
-        .stream()
-        .anyMatch(range -> range.apiKey() == api.id());
+    return apiVersions().apiKeys().stream().anyMatch(range -> range.apiKey() == api.id());
+  }
+
+  /** Returns the APIs and features of any one broker. */
+  public ApiVersions.Response apiVersions() {
+    return sendToAnyBroker(BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID));
   }
 
   /** Sends a request that any broker can serve, trying one broker after another. */
@@ -163,7 +166,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     int controllerId = metadata(List.of()).controllerId();
     if (controllerId < 0) {
       throw ConsoleException.unavailable(
-          "The cluster has no controller at the moment. Check that ZooKeeper has a quorum.");
+          "The cluster has no controller at the moment. The overview says why.");
     }
     return send(controllerId, call);
   }

@@ -1,5 +1,6 @@
 package io.castellan.server.console.health;
 
+import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.console.web.OpenApiDescription;
@@ -19,14 +20,16 @@ public record BrokerHealth(
     @OpenApiDescription("Why the broker is unreachable") @Nullable String failure,
     @OpenApiDescription("Counts only the topics that the user may describe") int leaders,
     @OpenApiDescription("Counts only the topics that the user may describe") int replicas,
-    @OpenApiDescription("Needs Describe on the cluster") List<LogDir> logDirs) {
-
+    @OpenApiDescription("Needs Describe on the cluster") List<LogDir> logDirs,
+    @OpenApiDescription(
+            "Whether a broker that is down is still registered with the KRaft controller")
+        boolean fenced) {
   /** Whether a broker serves clients. */
   public enum Status {
     UP,
     /** The broker is registered, but does not respond at its advertised address. */
     UNREACHABLE,
-    /** The broker is not registered, although replicas are assigned to it. */
+    /** The broker is fenced, or is not registered although replicas are assigned to it. */
     DOWN
   }
 
@@ -66,7 +69,8 @@ public record BrokerHealth(
     replicas.forEach(
         (id, count) ->
             brokers.put(
-                id, new BrokerHealth(id, Status.DOWN, null, null, null, 0, count, List.of())));
+                id,
+                new BrokerHealth(id, Status.DOWN, null, null, null, 0, count, List.of(), false)));
     for (Metadata.Response.Broker broker : metadata.brokers()) {
       int id = broker.nodeId();
       brokers.put(
@@ -79,9 +83,35 @@ public record BrokerHealth(
               failures.get(id),
               leaders.getOrDefault(id, 0),
               replicas.getOrDefault(id, 0),
-              logDirs.getOrDefault(id, List.of())));
+              logDirs.getOrDefault(id, List.of()),
+              false));
     }
     return List.copyOf(brokers.values());
+  }
+
+  /** Marks the fenced brokers, and adds those that have no replicas. */
+  static List<BrokerHealth> withFenced(
+      List<BrokerHealth> brokers, List<DescribeCluster.Response.Broker> fenced) {
+    Map<Integer, BrokerHealth> byId = new TreeMap<>();
+    brokers.forEach(broker -> byId.put(broker.id(), broker));
+    for (DescribeCluster.Response.Broker broker : fenced) {
+      BrokerHealth known = byId.get(broker.brokerId());
+      if (known == null || known.status() == Status.DOWN) {
+        byId.put(
+            broker.brokerId(),
+            new BrokerHealth(
+                broker.brokerId(),
+                Status.DOWN,
+                null,
+                broker.rack(),
+                null,
+                0,
+                known == null ? 0 : known.replicas(),
+                List.of(),
+                true));
+      }
+    }
+    return List.copyOf(byId.values());
   }
 
   /** Returns the usage of the broker's fullest volume, or null if it is not known. */

@@ -87,6 +87,11 @@ public final class ClusterHealthInspector implements AutoCloseable {
     }
   }
 
+  /** Describes the metadata quorum, which needs Describe permission on the cluster. */
+  public KraftStatus inspectKraft(KafkaClusterClient kafka) {
+    return KraftStatus.fetch(kafka, quorumProbe);
+  }
+
   /** Returns a health snapshot for when no broker responds. Checks that need Kafka are skipped. */
   public ClusterHealthSnapshot withoutKafka(String failure) {
     List<SkippedHealthCheck> skipped = new ArrayList<>();
@@ -128,6 +133,14 @@ public final class ClusterHealthInspector implements AutoCloseable {
     if (mayDescribe) {
       usages.addAll(stateProbe.local());
       ensemble = inspectEnsemble(kafka, reachable, usages, skipped);
+      if (ensemble != null
+          && ensemble.type() == EnsembleHealth.Type.KRAFT
+          && ensemble.hasQuorum()) {
+        brokers =
+            BrokerHealth.withFenced(
+                brokers,
+                Objects.requireNonNullElse(MetadataQuorumProbe.fencedBrokers(kafka), List.of()));
+      }
       hanging = transactions.find(kafka, metadata, reachable, skipped);
       noteUncheckedLogDirs(brokers, skipped);
     } else {
@@ -140,6 +153,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
               LOG_DIR_OFFLINE,
               NO_QUORUM,
               ENSEMBLE_MEMBER_DOWN,
+              ClusterProblemKind.VOTER_BEHIND,
               HANGING_TRANSACTIONS));
       skipped.add(
           new SkippedHealthCheck(
@@ -158,19 +172,17 @@ public final class ClusterHealthInspector implements AutoCloseable {
   }
 
   /**
-   * Returns the id of the active controller. In KRaft mode, Apache Kafka's Metadata response names
-   * a random broker as the controller, so the leader of the metadata quorum is used instead.
-   * Castellan's Metadata response always names the real controller.
+   * Returns the id of the active controller. In KRaft mode, a Metadata response names a random
+   * broker as the controller, so the leader of the metadata quorum is used instead. Only a broker
+   * whose controller is another broker supports UpdateMetadata.
    */
   private @Nullable Integer controllerId(
       KafkaClusterClient kafka, Metadata.Response metadata, @Nullable EnsembleHealth ensemble) {
-    boolean isRemote = Objects.requireNonNull(cluster.config().kafka()).listenerName() == null;
-    if (isRemote && ensemble != null && ensemble.type() == EnsembleHealth.Type.KRAFT) {
-      Long leaderId = ensemble.leaderId();
-      return leaderId == null ? null : leaderId.intValue();
+    if (zooKeeper != null || kafka.supports(ApiKey.UPDATE_METADATA)) {
+      return metadata.controllerId() < 0 ? null : metadata.controllerId();
     }
-    boolean isRandom = isRemote && ensemble == null && kafka.supports(ApiKey.DESCRIBE_QUORUM);
-    return isRandom || metadata.controllerId() < 0 ? null : metadata.controllerId();
+    Long leaderId = ensemble == null ? null : ensemble.leaderId();
+    return leaderId == null ? null : leaderId.intValue();
   }
 
   private static void noteUncheckedLogDirs(
@@ -199,11 +211,14 @@ public final class ClusterHealthInspector implements AutoCloseable {
       return inspectZooKeeper(usages, skipped);
     }
     try {
-      EnsembleHealth quorum = quorumProbe.describe(kafka, reachable);
+      EnsembleHealth quorum = EnsembleHealth.of(quorumProbe.describe(kafka, reachable));
       if (!quorum.hasQuorum()) {
         skipped.add(
             new SkippedHealthCheck(
-                "Individual voters", "Only a leader knows their state.", ENSEMBLE_MEMBER_DOWN));
+                "Individual voters",
+                "Only a leader knows their state.",
+                ENSEMBLE_MEMBER_DOWN,
+                ClusterProblemKind.VOTER_BEHIND));
       }
       return quorum;
     } catch (ConsoleException e) {
@@ -211,7 +226,13 @@ public final class ClusterHealthInspector implements AutoCloseable {
           e.status() == 501
               ? "The cluster uses ZooKeeper. Start the console with --zookeeper to see it."
               : e.getMessage();
-      skipped.add(new SkippedHealthCheck("The ensemble", reason, NO_QUORUM, ENSEMBLE_MEMBER_DOWN));
+      skipped.add(
+          new SkippedHealthCheck(
+              "The ensemble",
+              reason,
+              NO_QUORUM,
+              ENSEMBLE_MEMBER_DOWN,
+              ClusterProblemKind.VOTER_BEHIND));
       return null;
     }
   }

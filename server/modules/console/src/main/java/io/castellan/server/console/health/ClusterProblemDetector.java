@@ -78,7 +78,10 @@ public final class ClusterProblemDetector {
   private void checkEnsemble(EnsembleHealth ensemble) {
     boolean isZooKeeper = ensemble.type() == EnsembleHealth.Type.ZOOKEEPER;
     List<Link> links =
-        isZooKeeper ? List.of(new Link("Ensemble", "/zookeeper/ensemble")) : List.of();
+        List.of(
+            isZooKeeper
+                ? new Link("Ensemble", "/zookeeper/ensemble")
+                : new Link("Metadata quorum", "/brokers/quorum"));
     if (!ensemble.hasQuorum()) {
       new Report(ClusterProblemKind.NO_QUORUM, "", CRITICAL)
           .summary(isZooKeeper ? "ZooKeeper has no quorum" : "The metadata quorum has no leader")
@@ -105,6 +108,19 @@ public final class ClusterProblemDetector {
             .remedy(
                 "Start the server. If it is running, its log says why it cannot join the leader."
                     + " Do not restart another member until it is back.")
+            .affects(links);
+      } else if (member.recordsBehind() != null) {
+        new Report(ClusterProblemKind.VOTER_BEHIND, member.name(), WARNING)
+            .summary(
+                "Voter "
+                    + member.name()
+                    + " is "
+                    + count(member.recordsBehind(), "record")
+                    + " behind")
+            .impact(
+                "It fetches the metadata log, but does not catch up. If another voter fails, changes may have to wait for it.")
+            .remedy(
+                "A new voter catches up by itself. Otherwise, check its disk, its network and its log. Do not restart another voter until it has caught up.")
             .affects(links);
       }
     }
@@ -307,7 +323,20 @@ public final class ClusterProblemDetector {
 
   private void checkBroker(BrokerHealth broker, boolean isNeededForWrites) {
     String id = Integer.toString(broker.id());
-    if (broker.status() == BrokerHealth.Status.DOWN) {
+    if (broker.fenced()) {
+      new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
+          .summary("Broker " + id + " is down")
+          .impact(
+              "It holds "
+                  + count(broker.replicas(), "replica")
+                  + ", but is fenced: it has stopped, is still starting, or does not reach the controller.")
+          .remedy(
+              "Start the broker; if it is running, its log says what it waits for. If it is gone for good, reassign its replicas, and remove it with kafka-cluster.sh unregister.")
+          .affects(
+              broker.replicas() > 0
+                  ? links(broker)
+                  : List.of(new Link("Metadata quorum", "/brokers/quorum")));
+    } else if (broker.status() == BrokerHealth.Status.DOWN) {
       new Report(ClusterProblemKind.BROKER_DOWN, id, isNeededForWrites ? CRITICAL : WARNING)
           .summary("Broker " + id + " is down")
           .impact(

@@ -15,6 +15,7 @@ public enum ClusterProblemKind {
   OFFLINE_PARTITIONS("Partitions without a leader"),
   UNDER_MIN_ISR("Partitions under min ISR"),
   ENSEMBLE_MEMBER_DOWN("Ensemble member down"),
+  VOTER_BEHIND("Voter behind"),
   UNDER_REPLICATED("Under-replicated partitions"),
   UNREPLICATED_INTERNAL_TOPIC("Internal topic with one replica"),
   HANGING_TRANSACTIONS("Hanging transactions"),

@@ -1,15 +1,9 @@
 package io.castellan.server.console.health;
 
-import io.castellan.kafka.protocol.message.DescribeQuorum;
-import io.castellan.server.config.HostPort;
 import io.castellan.server.console.client.EnsembleMember;
 import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.web.OpenApiDescription;
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** The servers that store the cluster's metadata: a ZooKeeper ensemble or a KRaft quorum. */
@@ -17,15 +11,6 @@ public record EnsembleHealth(
     Type type,
     boolean hasQuorum,
     @OpenApiDescription("Empty for a KRaft quorum that has no leader") List<Member> members) {
-
-  /**
-   * A voter counts as down if it has not fetched from the leader for this long. A healthy voter
-   * fetches every second.
-   */
-  private static final long VOTER_SILENCE_MS = 15_000;
-
-  static final EnsembleHealth KRAFT_WITHOUT_LEADER =
-      new EnsembleHealth(Type.KRAFT, false, List.of());
 
   /** Whether the servers form a ZooKeeper ensemble or a KRaft quorum. */
   public enum Type {
@@ -38,7 +23,9 @@ public record EnsembleHealth(
       @Nullable Long id,
       @Nullable String address,
       EnsembleMember.Role role,
-      @OpenApiDescription("Why the member does not serve") @Nullable String failure) {
+      @OpenApiDescription("Why the member does not serve") @Nullable String failure,
+      @OpenApiDescription("Null unless a voter follows the leader, but does not catch up")
+          @Nullable Long recordsBehind) {
 
     /** Returns the member's id, or its address if the id is not known. */
     public String name() {
@@ -51,46 +38,36 @@ public record EnsembleHealth(
         Type.ZOOKEEPER,
         zooKeeper.hasQuorum(),
         zooKeeper.members().stream()
-            .map(m -> new Member(m.id(), m.address().toString(), m.role(), m.problem()))
+            .map(m -> new Member(m.id(), m.address().toString(), m.role(), m.problem(), null))
             .toList());
   }
 
   /**
    * Builds the health report of a KRaft quorum from its voters. Observers are left out, because
    * they are the brokers.
+   *
+   * @param quorum null if it has no leader
    */
-  static EnsembleHealth of(
-      DescribeQuorum.Response.Partition quorum, List<DescribeQuorum.Response.Node> nodes) {
-    Map<Integer, String> addresses = new HashMap<>();
-    for (DescribeQuorum.Response.Node node : nodes) {
-      for (DescribeQuorum.Response.Listener listener : node.listeners()) {
-        addresses.putIfAbsent(
-            node.nodeId(), new HostPort(listener.host(), listener.port()).toString());
-      }
-    }
-    // The leader's own lastFetchTimestamp is its current time, so all voters are compared on the
-    // leader's clock.
-    long leaderTimeMs =
-        quorum.currentVoters().stream()
-            .mapToLong(DescribeQuorum.Response.ReplicaState::lastFetchTimestamp)
-            .max()
-            .orElse(-1);
-    List<Member> members = new ArrayList<>();
-    for (DescribeQuorum.Response.ReplicaState voter : quorum.currentVoters()) {
-      long id = voter.replicaId();
-      String address = addresses.get(voter.replicaId());
-      if (id == quorum.leaderId()) {
-        members.add(new Member(id, address, EnsembleMember.Role.LEADER, null));
-      } else if (voter.logEndOffset() < 0
-          || leaderTimeMs - voter.lastFetchTimestamp() > VOTER_SILENCE_MS) {
-        members.add(
-            new Member(id, address, EnsembleMember.Role.UNKNOWN, "no contact with the leader"));
-      } else {
-        members.add(new Member(id, address, EnsembleMember.Role.FOLLOWER, null));
-      }
-    }
-    members.sort(Comparator.comparing(Member::id));
-    return new EnsembleHealth(Type.KRAFT, true, members);
+  static EnsembleHealth of(@Nullable MetadataQuorum quorum) {
+    return quorum == null
+        ? new EnsembleHealth(Type.KRAFT, false, List.of())
+        : new EnsembleHealth(
+            Type.KRAFT, true, quorum.voters().stream().map(EnsembleHealth::member).toList());
+  }
+
+  private static Member member(MetadataQuorum.Replica voter) {
+    EnsembleMember.Role role =
+        switch (voter.state()) {
+          case LEADER -> EnsembleMember.Role.LEADER;
+          case CAUGHT_UP, BEHIND -> EnsembleMember.Role.FOLLOWER;
+          case NO_CONTACT -> EnsembleMember.Role.UNKNOWN;
+        };
+    return new Member(
+        (long) voter.id(),
+        voter.address(),
+        role,
+        role == EnsembleMember.Role.UNKNOWN ? "no contact with the leader" : null,
+        voter.state() == MetadataQuorum.State.BEHIND ? voter.lag() : null);
   }
 
   /** Returns the id of the leader, or null if there is none or its id is not known. */

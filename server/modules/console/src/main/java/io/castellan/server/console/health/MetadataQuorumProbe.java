@@ -1,12 +1,14 @@
 package io.castellan.server.console.health;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -32,18 +34,18 @@ final class MetadataQuorumProbe {
   private volatile long retryAtMs = Long.MIN_VALUE;
 
   /**
-   * Returns the state of the KRaft metadata quorum.
+   * Returns the state of the KRaft metadata quorum, or null if it has no leader.
    *
    * @param reachable the ids of brokers that are known to respond
    * @throws ConsoleException if the state is not known; its HTTP status is 501 if the cluster runs
    *     in ZooKeeper mode
    */
-  EnsembleHealth describe(KafkaClusterClient kafka, List<Integer> reachable) {
+  @Nullable MetadataQuorum describe(KafkaClusterClient kafka, List<Integer> reachable) {
     if (reachable.isEmpty()) {
       throw ConsoleException.unavailable("No broker responds at its advertised address.");
     }
     if (Clock.SYSTEM.monotonicMs() < retryAtMs) {
-      return EnsembleHealth.KRAFT_WITHOUT_LEADER;
+      return null;
     }
     CompletableFuture<DescribeQuorum.Response> request =
         kafka.sendAsync(
@@ -58,15 +60,40 @@ final class MetadataQuorumProbe {
       }
       retryAtMs = Clock.SYSTEM.monotonicMs() + RETRY_AFTER_TIMEOUT_MS;
       var unused = request.thenRun(() -> retryAtMs = Long.MIN_VALUE);
-      return EnsembleHealth.KRAFT_WITHOUT_LEADER;
+      return null;
     }
     if (meansNoLeader(response.errorCode(), response.errorMessage())) {
-      return EnsembleHealth.KRAFT_WITHOUT_LEADER;
+      return null;
     }
     DescribeQuorum.Response.Partition quorum = response.topics().get(0).partitions().get(0);
     return meansNoLeader(quorum.errorCode(), quorum.errorMessage())
-        ? EnsembleHealth.KRAFT_WITHOUT_LEADER
-        : EnsembleHealth.of(quorum, response.nodes());
+        ? null
+        : MetadataQuorum.of(quorum, response.nodes());
+  }
+
+  /** Returns the brokers that are registered but fenced, or null before Kafka 4.0 (KIP-1073). */
+  static @Nullable List<DescribeCluster.Response.Broker> fencedBrokers(KafkaClusterClient kafka) {
+    byte brokers = 1;
+    DescribeCluster.Response response;
+    try {
+      response =
+          kafka.sendToAnyBroker(
+              KafkaCall.of(
+                      new DescribeCluster.Request(false, brokers, true),
+                      DescribeCluster.Response.class)
+                  .since(2));
+    } catch (ConsoleException e) {
+      if (e.status() == 501) {
+        return null;
+      }
+      throw e;
+    }
+    KafkaErrorTranslator.check(
+        response.errorCode(), response.errorMessage(), "list the fenced brokers");
+    return response.brokers().stream()
+        .filter(DescribeCluster.Response.Broker::isFenced)
+        .sorted(Comparator.comparingInt(DescribeCluster.Response.Broker::brokerId))
+        .toList();
   }
 
   /**

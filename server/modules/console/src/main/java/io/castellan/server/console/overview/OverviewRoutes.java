@@ -8,6 +8,7 @@ import io.castellan.server.console.health.ClusterHealthInspector;
 import io.castellan.server.console.health.ClusterHealthSnapshot;
 import io.castellan.server.console.health.ClusterProblem;
 import io.castellan.server.console.health.ClusterProblemDetector;
+import io.castellan.server.console.health.KraftStatus;
 import io.castellan.server.console.health.SkippedHealthCheck;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.web.NoParameters;
@@ -38,7 +39,7 @@ public final class OverviewRoutes {
   /**
    * Registers the console's HTTP routes for the cluster overview.
    *
-   * @param alerts null if no webhook is configured
+   * @param alerts null if alerts are off
    */
   public static void addTo(
       RouteTable routes,
@@ -50,14 +51,24 @@ public final class OverviewRoutes {
         .query("/", SUMMARY, NoParameters.class, ClusterOverview.class, overview::fetch)
         .pageOnly("overview/overview.jte");
     routes.query("/overview", SUMMARY, NoParameters.class, ClusterOverview.class, overview::fetch);
+    routes
+        .query(
+            "/brokers/quorum",
+            "Describe the metadata quorum, the fenced brokers and the features of a KRaft cluster",
+            NoParameters.class,
+            KraftStatus.class,
+            (session, input) -> overview.inspector(session).inspectKraft(session.kafka()))
+        .page("brokers/quorum.jte");
+  }
+
+  private ClusterHealthInspector inspector(UserSession session) {
+    return session.attachment(
+        ClusterHealthInspector.class, () -> new ClusterHealthInspector(cluster, history));
   }
 
   private ClusterOverview fetch(UserSession session, NoParameters input) {
     ClusterHealthSnapshot snapshot =
-        session
-            .attachment(
-                ClusterHealthInspector.class, () -> new ClusterHealthInspector(cluster, history))
-            .inspect(session.hasKafka() ? session.kafka() : null);
+        inspector(session).inspect(session.hasKafka() ? session.kafka() : null);
     List<ClusterProblem> problems = new ArrayList<>(ClusterProblemDetector.detect(snapshot));
     List<SkippedHealthCheck> notChecked = new ArrayList<>(snapshot.skipped());
     if (cluster.hasAmqp()) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -32,6 +33,7 @@ class ClusterProblemDetectorTest {
   private final List<HangingTransaction> hanging = new ArrayList<>();
   private final List<SampledGroupLag> lags = new ArrayList<>();
   private final List<StateUsage> state = new ArrayList<>();
+  private final List<DescribeCluster.Response.Broker> fenced = new ArrayList<>();
   private int controllerId = 1;
   private @Nullable EnsembleHealth ensemble;
 
@@ -130,13 +132,40 @@ class ClusterProblemDetectorTest {
     List<ReplicaState> voters =
         List.of(
             voter(1, 50, 100_000), voter(2, 49, 99_500), voter(3, 40, 60_000), voter(4, -1, -1));
-    ensemble =
-        EnsembleHealth.of(
-            new DescribeQuorum.Response.Partition(0, (short) 0, null, 1, 7, 49, voters, List.of()),
-            List.of());
+    ensemble = kraft(voters);
 
     assertEquals(
         List.of("WARNING ensemble_member_down:3", "WARNING ensemble_member_down:4"), findings());
+  }
+
+  @Test
+  void kraftVoterIsBehindIfItFetchesWithoutCatchingUp() {
+    ensemble =
+        kraft(
+            List.of(
+                voter(1, 5_000, 100_000),
+                new ReplicaState(2, Uuid.ZERO, 3_000, 99_900, 90_000),
+                new ReplicaState(3, Uuid.ZERO, 4_990, 99_900, 80_000),
+                new ReplicaState(4, Uuid.ZERO, 4_990, 99_900, -1),
+                new ReplicaState(5, Uuid.ZERO, 100, 99_900, -1)));
+
+    assertEquals(List.of("WARNING voter_behind:3", "WARNING voter_behind:5"), findings());
+    assertEquals("Voter 5 is 4,900 records behind", detect().get(1).summary());
+  }
+
+  @Test
+  void fencedBrokerIsDownEvenWithoutReplicas() {
+    liveBrokers.remove(Integer.valueOf(3));
+    addTopic("orders", 1, ALL, List.of(1, 2));
+    // Broker 2 was fenced after the metadata that lists it as live.
+    List.of(2, 3, 4)
+        .forEach(
+            id -> fenced.add(new DescribeCluster.Response.Broker(id, "host", 9092, null, true)));
+
+    assertEquals(
+        List.of("WARNING broker_down:3", "WARNING broker_down:4", "WARNING under_replicated"),
+        findings());
+    assertTrue(detect().get(0).impact().startsWith("It holds 1 replica, but is fenced"));
   }
 
   @Test
@@ -217,10 +246,17 @@ class ClusterProblemDetectorTest {
     return new ReplicaState(id, Uuid.ZERO, logEndOffset, lastFetchMs, lastFetchMs);
   }
 
+  private static EnsembleHealth kraft(List<ReplicaState> voters) {
+    return EnsembleHealth.of(
+        MetadataQuorum.of(
+            new DescribeQuorum.Response.Partition(0, (short) 0, null, 1, 7, 49, voters, List.of()),
+            List.of()));
+  }
+
   private static EnsembleHealth zooKeeper(boolean hasQuorum, Role... roles) {
     List<Member> members = new ArrayList<>();
     for (Role role : roles) {
-      members.add(new Member(members.size() + 1L, "zk:2181", role, null));
+      members.add(new Member(members.size() + 1L, "zk:2181", role, null, null));
     }
     return new EnsembleHealth(EnsembleHealth.Type.ZOOKEEPER, hasQuorum, members);
   }
@@ -236,7 +272,7 @@ class ClusterProblemDetectorTest {
         new KafkaState(
             metadata,
             controllerId,
-            BrokerHealth.of(metadata, logDirs, probeFailures),
+            BrokerHealth.withFenced(BrokerHealth.of(metadata, logDirs, probeFailures), fenced),
             minIsr,
             hanging,
             lags);
