@@ -61,6 +61,10 @@
     <jte.version>3.2.5</jte.version>
     <htmx.version>2.0.8</htmx.version>
     <uplot.version>1.6.30</uplot.version>
+    <angus-mail.version>2.0.5</angus-mail.version>
+    <jakarta.mail.version>2.1.5</jakarta.mail.version>
+    <jakarta.activation.version>2.1.4</jakarta.activation.version>
+    <subethasmtp.version>7.2.0</subethasmtp.version>
     <selenium.version>4.53.0</selenium.version>
     <jspecify.version>1.0.0</jspecify.version>
     <snakeyaml.version>2.5</snakeyaml.version>
@@ -234,6 +238,27 @@
         <groupId>org.webjars.npm</groupId>
         <artifactId>uplot</artifactId>
         <version>${uplot.version}</version>
+      </dependency>
+      <!-- The console's alert mails, and the SMTP server of their tests. -->
+      <dependency>
+        <groupId>org.eclipse.angus</groupId>
+        <artifactId>angus-mail</artifactId>
+        <version>${angus-mail.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.mail</groupId>
+        <artifactId>jakarta.mail-api</artifactId>
+        <version>${jakarta.mail.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>jakarta.activation</groupId>
+        <artifactId>jakarta.activation-api</artifactId>
+        <version>${jakarta.activation.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.davidmoten</groupId>
+        <artifactId>subethasmtp</artifactId>
+        <version>${subethasmtp.version}</version>
       </dependency>
       <!-- The schema formats. Each loads with the first schema of its type. Wire parses .proto files, which protobuf-java cannot.
            The exclusions are for what is not used: Avro's container files, Wire's code generators, and schemas in YAML. -->

@@ -9,7 +9,7 @@
   <meta charset="utf-8">
   <meta name="viewport" content="width=device-width, initial-scale=1">
   <meta name="htmx-config" content='{"allowEval":false,"allowScriptTags":false,"includeIndicatorStyles":false,"historyCacheSize":0,"refreshOnHistoryMiss":true,"attributesToSettle":[],"responseHandling":[{"code":"204","swap":false},{"code":"[23]..","swap":true},{"code":"[45]..","swap":true,"error":true}]}'>
-  <title>${title} · Castellan</title>
+  <title>${title} · ${page.clusterName() == null ? "Castellan" : page.clusterName()}</title>
   <link rel="icon" href="${page.asset("logo.svg")}">
   <link rel="stylesheet" href="${page.asset("console.css")}">
   <script src="${page.asset("theme.js")}"></script>
@@ -20,6 +20,7 @@
 <a class="skip-link" href="#main">Skip to content</a>
 <header class="sidebar">
   <a class="brand" href="${page.link("/")}"><img src="${page.asset("logo.svg")}" alt="" width="26" height="26">Castellan</a>
+  @template.components.clusterMenu(page)
   @if(page.isAuthenticated())
     <nav aria-label="Sections">
       @template.components.navLink(page = page, section = "", label = "Overview")
@@ -27,6 +28,9 @@
         @template.components.navLink(page = page, section = "topics", label = "Topics")
         @template.components.navLink(page = page, section = "groups", label = "Groups")
         @if(page.hasRegistry())@template.components.navLink(page = page, section = "schemas", label = "Schemas")@endif
+        @if(page.hasConnect())
+          @template.components.navLink(page = page, section = "connectors", label = "Connectors")
+        @endif
         @template.components.navLink(page = page, section = "brokers", label = "Brokers")
         @template.components.navLink(page = page, section = "access", label = "Access control")
       @endif

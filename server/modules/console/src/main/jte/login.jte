@@ -7,7 +7,7 @@
 @param Boolean acceptsTokens
 @template.layout(page = page, title = "Log in", content = @`
   <section class="card padded login">
-    <h1>Log in</h1>
+    <h1>${page.clusterName() == null ? "Log in" : "Log in to " + page.clusterName()}</h1>
     <p class="muted">${hint}</p>
     @if(acceptsPasswords)
       @template.components.actionForm(page = page, action = action, allowedIfReadOnly = true, content = @`

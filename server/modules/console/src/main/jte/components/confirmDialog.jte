@@ -9,6 +9,7 @@
 <dialog open aria-labelledby="dialog-title">
   <form method="post" action="${page.link(page.path())}" hx-post="${page.link(page.path())}" hx-target="find .form-feedback" hx-sync="this:drop">
     <h2 id="dialog-title">${description}?</h2>
+    @if(page.clusterName() != null)<p><span class="badge accent">Cluster ${page.clusterName()}</span></p>@endif
     <p>${consequences}</p>
     @for(var field : fields.entrySet())
       @for(String value : field.getValue())

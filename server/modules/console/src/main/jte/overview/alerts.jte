@@ -36,7 +36,7 @@
       <dt>Sent by</dt>
       <dd>
         @if(rules.senderId() == null)This console
-        @else The console of broker ${rules.senderId()}. <span class="muted">If that broker has no webhook, set <code>castellan.console.alert.sender=always</code> on this one.</span>@endif
+        @else The console of broker ${rules.senderId()}. <span class="muted">If that broker has no webhook or mail recipient, set <code>castellan.console.alert.sender=always</code> on this one.</span>@endif
         @if(rules.deliveryFailure() != null)<div class="alert error">The latest notification was not delivered: ${rules.deliveryFailure()}.</div>@endif
       </dd>
     </dl>

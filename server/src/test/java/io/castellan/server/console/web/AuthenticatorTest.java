@@ -60,7 +60,7 @@ class AuthenticatorTest {
     ConsoleKafkaConnectionConfig access =
         new ConsoleKafkaConnectionConfig(
             null, servers, KafkaClientSecurityConfig.NONE, List.of("SCRAM-SHA-256"), null, true);
-    return new Authenticator(access, new KafkaClientFactory(transport, () -> servers), clock);
+    return new Authenticator(access, null, new KafkaClientFactory(transport, () -> servers), clock);
   }
 
   private static void setPassword(WebConsoleTestNode node, String password) throws Exception {

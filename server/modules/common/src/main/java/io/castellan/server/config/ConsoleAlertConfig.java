@@ -4,12 +4,14 @@ import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The web console's alert rules.
  *
- * @param webhook the secret URL to which alerts are posted, or null if alerts are off
+ * @param webhook the secret URL to which alerts are posted, or null
+ * @param mail null if alerts are not mailed
  * @param problems the kinds of cluster problems that fire alerts, or {@code all}
  * @param lagThresholds the consumer lag limits; the first that matches a group applies
  * @param holdMs how long a problem must last before its alert fires
@@ -18,15 +20,16 @@ import org.jspecify.annotations.Nullable;
  */
 public record ConsoleAlertConfig(
     @Nullable URI webhook,
+    @Nullable ConsoleMailConfig mail,
     List<String> problems,
     List<LagThreshold> lagThresholds,
     long holdMs,
     boolean alwaysSends) {
 
-  private static final String PREFIX = ConsoleConfig.PREFIX + "alert.";
+  static final String PREFIX = ConsoleConfig.PREFIX + "alert.";
   private static final String LAG_THRESHOLDS = PREFIX + "lag.thresholds";
 
-  static final String WEBHOOK_URL = PREFIX + "webhook.url";
+  private static final String WEBHOOK_URL = PREFIX + "webhook.url";
 
   /**
    * The highest lag that is acceptable for some groups.
@@ -58,21 +61,22 @@ public record ConsoleAlertConfig(
    * Reads the alert rules.
    *
    * @param kafka how the console connects to Kafka, or null if it does not
-   * @throws ConfigException if a value is invalid, or if a webhook is set but the console has no
+   * @throws ConfigException if a value is invalid, or if alerts are on but the console has no
    *     access to Kafka
    */
   static ConsoleAlertConfig of(Settings settings, @Nullable ConsoleKafkaConnectionConfig kafka) {
     URI webhook = hasWebhook(settings) ? parseUrl(settings.getText(WEBHOOK_URL)) : null;
-    if (webhook != null && kafka == null) {
+    String receiver = receiverKey(settings);
+    if (receiver != null && kafka == null) {
       throw new ConfigException(
-          WEBHOOK_URL
+          receiver
               + ": alerts need a console that shows a Kafka cluster. Set the key on a broker whose "
               + ConsoleConfig.PREFIX
               + "ui.enabled is true, or pass --bootstrap-server to castellan console");
     }
-    if (webhook != null && kafka != null && kafka.background() == null) {
+    if (receiver != null && kafka != null && kafka.background() == null) {
       throw new ConfigException(
-          WEBHOOK_URL
+          receiver
               + ": the console needs Kafka credentials of its own to evaluate alerts. Put them in a"
               + " client properties file, and name it in "
               + ConsoleConfig.COMMAND_CONFIG);
@@ -83,13 +87,33 @@ public record ConsoleAlertConfig(
     }
     return new ConsoleAlertConfig(
         webhook,
+        ConsoleMailConfig.of(settings),
         settings.getList(PREFIX + "problems"),
         List.copyOf(thresholds),
         settings.getLong(PREFIX + "hold.ms"),
         settings.getText(PREFIX + "sender").equals("always"));
   }
 
-  static boolean hasWebhook(Settings settings) {
+  /** Returns a key that turns alerts on, or null if they are off. */
+  static @Nullable String receiverKey(Settings settings) {
+    if (hasWebhook(settings)) {
+      return WEBHOOK_URL;
+    }
+    return settings.getList(ConsoleMailConfig.TO).isEmpty() ? null : ConsoleMailConfig.TO;
+  }
+
+  /** Turns alerts off in a console's keys. */
+  static void removeReceivers(Map<String, String> entries) {
+    entries.remove(WEBHOOK_URL);
+    entries.remove(ConsoleMailConfig.TO);
+  }
+
+  /** Returns whether alerts are sent anywhere. */
+  public boolean isEnabled() {
+    return webhook != null || mail != null;
+  }
+
+  private static boolean hasWebhook(Settings settings) {
     String url = settings.getString(WEBHOOK_URL);
     return url != null && !url.isBlank();
   }

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  * @param zooKeeper how to connect to ZooKeeper, or null if its address is not known
  * @param history how the cluster is sampled and where its history is stored
  * @param alerts the alert rules
+ * @param clusters the further clusters of a standalone console, each under a path of its own
  */
 public record ConsoleConfig(
     Settings settings,
@@ -35,7 +36,8 @@ public record ConsoleConfig(
     @Nullable ConsoleKafkaConnectionConfig kafka,
     @Nullable WebConsoleZkConnectionConfig zooKeeper,
     ConsoleMetricHistoryConfig history,
-    ConsoleAlertConfig alerts) {
+    ConsoleAlertConfig alerts,
+    List<ConsoleConfig> clusters) {
 
   /** The prefix of all console keys. */
   public static final String PREFIX = "castellan.console.";
@@ -48,6 +50,12 @@ public record ConsoleConfig(
 
   /** The key that names a schema registry in another process. */
   public static final String REGISTRY_URL = PREFIX + "schema.registry.url";
+
+  /** The key that names a Kafka Connect worker. */
+  public static final String CONNECT_URL = PREFIX + "connect.url";
+
+  /** The key that gives the cluster a name. */
+  public static final String CLUSTER_NAME = PREFIX + "cluster.name";
 
   static final String ALLOW_ANONYMOUS = PREFIX + "allow.anonymous";
   static final String COMMAND_CONFIG = PREFIX + "command.config";
@@ -90,7 +98,7 @@ public record ConsoleConfig(
     if (broker == null) {
       entries.put(UI_ENABLED, "false");
       // A controller-only node sends no alerts; the consoles on the brokers do.
-      entries.remove(ConsoleAlertConfig.WEBHOOK_URL);
+      ConsoleAlertConfig.removeReceivers(entries);
     }
     return ofNode(entries, broker, () -> null, defaultListener);
   }
@@ -108,9 +116,10 @@ public record ConsoleConfig(
     }
     Settings settings = settings(entries);
     if (entries.getOrDefault(LISTENER, "").isBlank()) {
-      if (ConsoleAlertConfig.hasWebhook(settings)) {
+      String receiver = ConsoleAlertConfig.receiverKey(settings);
+      if (receiver != null) {
         throw new ConfigException(
-            ConsoleAlertConfig.WEBHOOK_URL
+            receiver
                 + ": alerts are sent by the console, which is not enabled. Set "
                 + LISTENER
                 + ", for example to 127.0.0.1:8048");
@@ -181,7 +190,7 @@ public record ConsoleConfig(
   }
 
   /** Rejects unknown keys, because a misspelled key could leave the console unprotected. */
-  private static Settings settings(Map<String, String> entries) {
+  static Settings settings(Map<String, String> entries) {
     ConfigTable table = ConfigTable.console();
     for (String name : entries.keySet()) {
       if (table.find(name) == null) {
@@ -218,7 +227,22 @@ public record ConsoleConfig(
             kafka,
             zooKeeper,
             ConsoleMetricHistoryConfig.of(settings, logDirs),
-            ConsoleAlertConfig.of(settings, kafka));
+            ConsoleAlertConfig.of(settings, kafka),
+            List.of());
+    String name = config.clusterName();
+    // The name becomes part of paths, cookie names and a directory name.
+    if (name != null && !name.matches("[\\w-]{1,40}")) {
+      throw new ConfigException(
+          CLUSTER_NAME
+              + ": "
+              + name
+              + " is not a valid name. Use up to 40 letters, digits, underscores and hyphens");
+    }
+    if (config.connectUrl() != null && kafka == null && config.isUiEnabled()) {
+      throw new ConfigException(
+          CONNECT_URL
+              + ": the console must show a Kafka cluster too, whose ACLs decide who may use Connect");
+    }
     HttpUrl amqp = config.amqpUrl();
     if (amqp != null && (amqp.userInfo() != null || amqp.target().contains("?"))) {
       throw new ConfigException(
@@ -380,7 +404,7 @@ public record ConsoleConfig(
     }
     HttpUrl url;
     try {
-      url = HttpUrl.of(new URI(text));
+      url = HttpUrl.of(new URI(text.strip()));
     } catch (URISyntaxException e) {
       url = null;
     }
@@ -391,6 +415,37 @@ public record ConsoleConfig(
     return url;
   }
 
+  /** Returns the address of a Kafka Connect worker, or null. */
+  public @Nullable HttpUrl connectUrl() {
+    return url(CONNECT_URL, "http://connect:8083");
+  }
+
+  /** Returns the name that the operator gave the cluster, or null. */
+  public @Nullable String clusterName() {
+    String name = settings.getString(CLUSTER_NAME);
+    return name == null || name.isEmpty() ? null : name;
+  }
+
+  /**
+   * Returns false for a standalone console that has only {@linkplain #clusters further clusters}.
+   */
+  public boolean hasCluster() {
+    return kafka != null || zooKeeper != null || amqpUrl() != null;
+  }
+
+  ConsoleConfig withClusters(List<ConsoleConfig> further) {
+    return new ConsoleConfig(
+        settings,
+        address,
+        tls,
+        allowedHosts,
+        kafka,
+        zooKeeper,
+        history,
+        alerts,
+        List.copyOf(further));
+  }
+
   /** Returns whether users must log in with their Kafka credentials. */
   public boolean requiresLogin() {
     return kafka != null && !kafka.loginMechanisms().isEmpty();
@@ -399,9 +454,8 @@ public record ConsoleConfig(
   /** Returns whether other machines can use the pages and the API without logging in. */
   public boolean isOpenToNetworkWithoutLogin() {
     // The AMQP section has a login of its own.
-    boolean showsOnlyAmqp = kafka == null && zooKeeper == null && amqpUrl() != null;
     return isUiEnabled()
-        && !showsOnlyAmqp
+        && (kafka != null || zooKeeper != null)
         && !requiresLogin()
         && !address.isUnresolved()
         && !address.getAddress().isLoopbackAddress();

@@ -6,6 +6,7 @@ import io.castellan.server.console.amqp.AmqpRoutes;
 import io.castellan.server.console.brokers.BrokerRoutes;
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.KafkaHostAclChecker;
+import io.castellan.server.console.connect.ConnectRoutes;
 import io.castellan.server.console.groups.GroupRoutes;
 import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.HistoryRoutes;
@@ -47,9 +48,9 @@ final class ConsoleApplication implements AutoCloseable {
     this.cluster = cluster;
     history = ClusterMetricHistory.start(cluster);
     alerts =
-        cluster.config().alerts().webhook() == null
-            ? null
-            : resources.add(AlertMonitor.start(cluster, history));
+        cluster.config().alerts().isEnabled()
+            ? resources.add(AlertMonitor.start(cluster, history))
+            : null;
     // Resources close in reverse order. The metric history must close before the alert monitor,
     // because the monitor runs on the history's sampling thread.
     resources.add(history);
@@ -75,6 +76,9 @@ final class ConsoleApplication implements AutoCloseable {
     if (!cluster.isAmqpOnly()) {
       sections.addAll(kafkaSections());
     }
+    if (cluster.config().connectUrl() != null) {
+      sections.add(routes -> ConnectRoutes.addTo(routes, cluster));
+    }
     if (cluster.hasAmqp()) {
       sections.add(routes -> AmqpRoutes.addTo(routes, cluster));
     }
@@ -97,8 +101,7 @@ final class ConsoleApplication implements AutoCloseable {
   private Authenticator authenticator() {
     Authenticator authenticator;
     try {
-      authenticator =
-          resources.add(new Authenticator(cluster.config().kafka(), cluster.kafkaClients()));
+      authenticator = resources.add(new Authenticator(cluster));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -2,10 +2,13 @@ package io.castellan.server.console;
 
 import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.ConsoleClusters;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.WebConsoleZkConnectionConfig;
+import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -20,17 +23,18 @@ import picocli.CommandLine.Option;
 @Command(
     name = "castellan console",
     customSynopsis =
-        "castellan console [--bootstrap-server HOST:PORT,…] [--zookeeper HOST:PORT,…[/CHROOT]] [--rabbitmq URL] [OPTION]…",
+        "castellan console [--bootstrap-server HOST:PORT,…] [--zookeeper HOST:PORT,…[/CHROOT]] [--rabbitmq URL] [--cluster NAME=FILE]… [OPTION]…",
     description =
         "Runs the web console alone, for a Castellan, Apache or RabbitMQ cluster, until SIGTERM or Ctrl-C.",
     footer = {
-      "At least one of --bootstrap-server, --zookeeper and --rabbitmq is required.%n",
+      "At least one of --bootstrap-server, --zookeeper, --rabbitmq and --cluster is required.%n",
       "Exit codes: 1 failure, 2 invalid arguments, 143 after SIGTERM."
     })
 public final class ConsoleOptions {
   private final Map<String, String> entries =
       new TreeMap<>(Map.of(ConsoleConfig.LISTENER, "127.0.0.1:8048"));
   private final List<HostPort> brokers = new ArrayList<>();
+  private final Map<String, Path> clusters = new LinkedHashMap<>();
   private @Nullable WebConsoleZkConnectionConfig zooKeeper;
 
   private ConsoleOptions() {}
@@ -48,11 +52,15 @@ public final class ConsoleOptions {
   public static ConsoleConfig parse(List<String> arguments) {
     var options = new ConsoleOptions();
     CommandLineParser.parse(options, arguments);
+    if (!options.clusters.isEmpty()) {
+      return ConsoleClusters.read(
+          options.entries, options.brokers, options.zooKeeper, options.clusters);
+    }
     if (options.brokers.isEmpty()
         && options.zooKeeper == null
         && options.entries.getOrDefault(ConsoleConfig.AMQP_URL, "").isBlank()) {
       throw new ConfigException(
-          "no cluster given. Pass --bootstrap-server, --zookeeper or --rabbitmq");
+          "no cluster given. Pass --bootstrap-server, --zookeeper, --rabbitmq or --cluster");
     }
     return ConsoleConfig.standalone(options.entries, options.brokers, options.zooKeeper);
   }
@@ -119,8 +127,33 @@ public final class ConsoleOptions {
   }
 
   @Option(
+      names = "--connect",
+      order = 8,
+      paramLabel = "URL",
+      description = "A Kafka Connect worker, such as http://connect:8083")
+  void setConnect(String url) {
+    entries.put(ConsoleConfig.CONNECT_URL, url);
+  }
+
+  @Option(
+      names = "--cluster",
+      order = 9,
+      paramLabel = "NAME=FILE",
+      description =
+          "A further cluster: client properties with bootstrap.servers, and any castellan.console.* keys (repeatable)")
+  void addCluster(String cluster) {
+    String[] pair = cluster.split("=", 2);
+    if (pair.length != 2 || pair[0].isEmpty() || pair[1].isEmpty()) {
+      throw new ConfigException("--cluster: " + cluster + " is not in the format NAME=FILE");
+    }
+    if (clusters.put(pair[0], Path.of(pair[1])) != null) {
+      throw new ConfigException("--cluster: two clusters are named " + pair[0]);
+    }
+  }
+
+  @Option(
       names = "--override",
-      order = 7,
+      order = 10,
       paramLabel = "key=value",
       description = "Set any castellan.console.* key (repeatable)")
   void addOverride(String override) {

@@ -3,9 +3,7 @@ package io.castellan.server.console;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.common.LocalServerStatusProvider;
-import io.castellan.server.console.web.Mount;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.lifecycle.Closer;
@@ -43,8 +41,7 @@ public final class ConsoleServer implements AutoCloseable {
   private final LocalServerStatusProvider servers;
   private final Closer resources = new Closer();
   private final NettyTransport transport;
-  private final ConsoleApplication application;
-  private final RequestWorkers workers;
+  private final ClusterMounts clusters;
   private final RequestWorkers scrapeWorker;
 
   /**
@@ -57,18 +54,19 @@ public final class ConsoleServer implements AutoCloseable {
     this.config = config;
     this.servers = servers;
     transport = resources.add(NettyTransport.open("console-io", 1));
-    application =
-        resources.add(
-            new ConsoleApplication(
-                new ClusterConnectionConfig(config, servers, transport), Mount.OWN_PORT));
-    workers = resources.add(RequestWorkers.forPages());
+    try {
+      clusters = resources.add(new ClusterMounts(config, servers, transport));
+    } catch (RuntimeException e) {
+      resources.close();
+      throw e;
+    }
     scrapeWorker = resources.add(new RequestWorkers("console-metrics", 1));
   }
 
   /**
    * Starts listening.
    *
-   * @throws ConfigException if the key store cannot be loaded
+   * @throws ConfigException if a key store or trust store cannot be loaded
    * @throws IOException naming the address, if it cannot be bound
    */
   public static ConsoleServer start(ConsoleConfig config, LocalServerStatusProvider servers)
@@ -92,19 +90,23 @@ public final class ConsoleServer implements AutoCloseable {
       server.close();
       throw e;
     }
-    server.warnIfExposed();
+    server.warnIfExposed(config, "");
+    config
+        .clusters()
+        .forEach(
+            cluster -> server.warnIfExposed(cluster, "clusters/" + cluster.clusterName() + "/"));
     return server;
   }
 
-  private void warnIfExposed() {
-    if (config.isOpenToNetworkWithoutLogin()) {
+  private void warnIfExposed(ConsoleConfig cluster, String path) {
+    if (cluster.isOpenToNetworkWithoutLogin()) {
       log.warn(
           "The console is open to the network without a login, so anyone who reaches it can {}"
               + " url={}",
-          config.isReadOnly() ? "read all data" : "read, change and delete all data",
-          url());
-    } else if ((config.requiresLogin()
-            || config.amqpUrl() != null
+          cluster.isReadOnly() ? "read all data" : "read, change and delete all data",
+          url() + path);
+    } else if ((cluster.requiresLogin()
+            || cluster.amqpUrl() != null
             || servers.managementApi() != null)
         && config.tls() == null
         && !address().getAddress().isLoopbackAddress()) {
@@ -112,7 +114,7 @@ public final class ConsoleServer implements AutoCloseable {
           "Console passwords cross the network unencrypted. Set"
               + " castellan.console.ssl.keystore.location, or use a proxy that terminates TLS"
               + " url={}",
-          url());
+          url() + path);
     }
   }
 
@@ -152,8 +154,7 @@ public final class ConsoleServer implements AutoCloseable {
       case "/metrics" -> scrapeWorker.submit(request, () -> scrapeIfAllowed(request));
       default -> {
         if (config.isUiEnabled()) {
-          workers.submitWithBody(
-              request, body -> application.dispatcher(address().getPort()).handle(request, body));
+          clusters.handle(request, () -> address().getPort());
         } else {
           request.respond(
               404,
@@ -165,10 +166,16 @@ public final class ConsoleServer implements AutoCloseable {
   }
 
   private void scrapeIfAllowed(HttpCall request) {
+    ConsoleApplication root = clusters.root();
     if (config.hasPublicMetrics()) {
       scrape(request);
+    } else if (root == null) {
+      request.respond(
+          404,
+          TEXT,
+          "With only --cluster, /metrics needs castellan.console.public.metrics=true.\n");
     } else {
-      application.dispatcher(address().getPort()).ifMayDescribeCluster(request, this::scrape);
+      root.dispatcher(address().getPort()).ifMayDescribeCluster(request, this::scrape);
     }
   }
 

@@ -75,7 +75,7 @@ public final class ManagementConsole implements HttpRequestHandler, AutoCloseabl
               resources.add(NettyTransport.open("console-io", 1)));
       dispatcher =
           resources
-              .add(new ConsoleApplication(cluster, new Mount(path, API_ROOT)))
+              .add(new ConsoleApplication(cluster, new Mount(path, API_ROOT, Map.of())))
               .dispatcher(port);
     }
     return dispatcher;

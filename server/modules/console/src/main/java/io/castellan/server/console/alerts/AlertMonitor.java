@@ -18,6 +18,7 @@ import io.castellan.server.console.history.ClusterMetricSample;
 import io.castellan.server.console.history.MetricSampleListener;
 import io.castellan.server.lane.Clock;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -32,14 +33,14 @@ import org.slf4j.LoggerFactory;
 public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AlertMonitor.class);
 
-  private static final Duration WEBHOOK_TIMEOUT = Duration.ofSeconds(10);
-  private static final RetryBackoff WEBHOOK_BACKOFF = new RetryBackoff(1_000, 30_000);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final RetryBackoff BACKOFF = new RetryBackoff(1_000, 30_000);
 
   private final ClusterConnectionConfig cluster;
   private final ConsoleAlertConfig rules;
   private final ClusterHealthInspector inspector;
   private final AlertTracker tracker;
-  private final WebhookSender webhook;
+  private final List<AlertSender> senders = new ArrayList<>();
   private @Nullable KafkaClusterClient lastClient;
   private @Nullable String clusterId;
   private volatile List<Alert> alerts = List.of();
@@ -50,12 +51,15 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
     rules = cluster.config().alerts();
     inspector = new ClusterHealthInspector(cluster, history);
     tracker = new AlertTracker(rules.holdMs());
-    webhook =
-        new WebhookSender(
-            Objects.requireNonNull(rules.webhook()), WEBHOOK_TIMEOUT, WEBHOOK_BACKOFF);
+    if (rules.mail() != null) {
+      senders.add(new AlertSender(new Mailer(rules.mail(), TIMEOUT), BACKOFF));
+    }
+    if (rules.webhook() != null) {
+      senders.add(new AlertSender(new Webhook(rules.webhook(), TIMEOUT), BACKOFF));
+    }
   }
 
-  /** Starts evaluating the alert rules. The console must have a webhook configured. */
+  /** Starts evaluating the alert rules. The console must have a webhook or a mail recipient. */
   public static AlertMonitor start(ClusterConnectionConfig cluster, ClusterMetricHistory history) {
     AlertMonitor monitor = new AlertMonitor(cluster, history);
     history.addListener(monitor);
@@ -74,7 +78,11 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
 
   /** Returns why the latest notification was dropped, or null if it was delivered. */
   public @Nullable String lastDeliveryFailure() {
-    return webhook.lastFailure();
+    return senders.stream()
+        .map(AlertSender::lastFailure)
+        .filter(Objects::nonNull)
+        .reduce((first, second) -> first + "; " + second)
+        .orElse(null);
   }
 
   @Override
@@ -117,7 +125,9 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
     long nowMs = Clock.SYSTEM.wallClockMs();
     for (AlertTracker.Transition transition :
         tracker.update(problems, snapshot::isChecked, this::sends, nowMs)) {
-      webhook.submit(AlertNotification.of(transition, clusterId, nowMs));
+      var notification =
+          AlertNotification.of(transition, clusterId, cluster.config().clusterName(), nowMs);
+      senders.forEach(sender -> sender.submit(notification));
     }
     alerts = tracker.alerts();
   }
@@ -138,7 +148,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
     if (sender != null && !sender.equals(otherSender)) {
       log.info(
           "This node does not send alerts, because the broker with the lowest id sends them. If"
-              + " that broker has no webhook, set castellan.console.alert.sender=always on this one"
+              + " that broker has no webhook or mail recipient, set castellan.console.alert.sender=always on this one"
               + " senderId={}",
           sender);
     }
@@ -167,7 +177,7 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
 
   @Override
   public void close() {
-    webhook.close();
+    senders.forEach(AlertSender::close);
     inspector.close();
   }
 }

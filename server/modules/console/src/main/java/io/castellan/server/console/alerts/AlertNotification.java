@@ -8,11 +8,12 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The JSON body of a request to the webhook.
+ * An alert that fires or resolves, as the JSON body of a request to the webhook.
  *
  * @param text the whole message, for Slack and the services that accept its format
  * @param status {@code firing} or {@code resolved}
  * @param id the same for both notifications of an alert, and on every node
+ * @param cluster the name that the operator gave the cluster
  * @param startsAt when the problem was first seen, in ISO 8601
  * @param endsAt null while the alert is firing
  */
@@ -23,6 +24,7 @@ record AlertNotification(
     String kind,
     String severity,
     @Nullable String clusterId,
+    @Nullable String cluster,
     String summary,
     String impact,
     String remedy,
@@ -32,11 +34,15 @@ record AlertNotification(
     @Nullable String endsAt) {
 
   static AlertNotification of(
-      AlertTracker.Transition transition, @Nullable String clusterId, long nowMs) {
+      AlertTracker.Transition transition,
+      @Nullable String clusterId,
+      @Nullable String cluster,
+      long nowMs) {
     ClusterProblem problem = transition.alert().problem();
     long sinceMs = transition.alert().sinceMs();
     List<String> affected = problem.affected().stream().map(ClusterProblem.Link::name).toList();
-    String title = problem.summary() + (clusterId == null ? "" : " (cluster " + clusterId + ")");
+    String name = cluster != null ? cluster : clusterId;
+    String title = problem.summary() + (name == null ? "" : " (cluster " + name + ")");
     String text =
         transition.resolved()
             ? "[RESOLVED after " + NumberAndTimeFormatter.duration(nowMs - sinceMs) + "] " + title
@@ -48,6 +54,7 @@ record AlertNotification(
         problem.kind().configName(),
         problem.severity().name().toLowerCase(Locale.ROOT),
         clusterId,
+        cluster,
         problem.summary(),
         problem.impact(),
         problem.remedy(),
@@ -55,6 +62,11 @@ record AlertNotification(
         affected,
         Instant.ofEpochMilli(sinceMs).toString(),
         transition.resolved() ? Instant.ofEpochMilli(nowMs).toString() : null);
+  }
+
+  /** Returns the text without Slack's escapes. Its first line is the title. */
+  String plainText() {
+    return text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&");
   }
 
   private static String details(ClusterProblem problem, List<String> affected) {

@@ -33,9 +33,7 @@ public record AlertSummary(
       @OpenApiDescription("When the problem was first seen, in milliseconds since the epoch")
           long sinceMs) {}
 
-  /**
-   * The configured alert rules and the status of webhook delivery. The webhook's URL is omitted.
-   */
+  /** The configured alert rules and the status of their delivery. The webhook's URL is omitted. */
   public record Rules(
       List<ClusterProblemKind> kinds,
       List<ConsoleAlertConfig.LagThreshold> lagThresholds,

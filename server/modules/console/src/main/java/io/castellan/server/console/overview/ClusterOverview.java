@@ -26,7 +26,7 @@ public record ClusterOverview(
     @OpenApiDescription("Null if the console shows only ZooKeeper, or if Kafka is unreachable")
         @Nullable KafkaClusterSummary kafka,
     @OpenApiDescription("Needs Describe on the cluster") @Nullable EnsembleHealth ensemble,
-    @OpenApiDescription("Null if no webhook is configured") @Nullable AlertSummary alerts,
+    @OpenApiDescription("Null if alerts are off") @Nullable AlertSummary alerts,
     @OpenApiDescription("Whether the console collects the history that its charts show")
         boolean hasHistory,
     boolean mayDescribeCluster) {

@@ -2,6 +2,7 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.config.ConsoleKafkaConnectionConfig;
 import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
@@ -33,6 +34,7 @@ public final class Authenticator implements AutoCloseable {
 
   private final SecureRandom random = new SecureRandom();
   private final Clock clock;
+  private final String logTail;
   private final SessionStore sessions;
   private final @Nullable ConsoleKafkaConnectionConfig access;
   private final KafkaClientFactory clients;
@@ -68,17 +70,23 @@ public final class Authenticator implements AutoCloseable {
   /**
    * Creates the authenticator.
    *
-   * @param access null if the console has no Kafka cluster
    * @throws IOException if the credentials that all visitors share cannot be loaded
    */
-  public Authenticator(@Nullable ConsoleKafkaConnectionConfig access, KafkaClientFactory clients)
-      throws IOException {
-    this(access, clients, Clock.SYSTEM);
+  public Authenticator(ClusterConnectionConfig cluster) throws IOException {
+    this(
+        cluster.config().kafka(),
+        cluster.config().clusterName(),
+        cluster.kafkaClients(),
+        Clock.SYSTEM);
   }
 
   Authenticator(
-      @Nullable ConsoleKafkaConnectionConfig access, KafkaClientFactory clients, Clock clock)
+      @Nullable ConsoleKafkaConnectionConfig access,
+      @Nullable String clusterName,
+      KafkaClientFactory clients,
+      Clock clock)
       throws IOException {
+    this.logTail = clusterName == null ? "" : " cluster=" + clusterName;
     this.clock = clock;
     this.sessions = new SessionStore(clock);
     this.access = access;
@@ -95,6 +103,11 @@ public final class Authenticator implements AutoCloseable {
 
   private boolean isRestricted() {
     return access != null && access.restrictsAccess();
+  }
+
+  /** Returns the end of the log lines about users, which names the cluster if it has a name. */
+  String logTail() {
+    return logTail;
   }
 
   boolean requiresLogin() {
@@ -186,7 +199,12 @@ public final class Authenticator implements AutoCloseable {
           isToken == mechanism.equals(OAUTHBEARER) ? connect(mechanism, credentials) : null;
       if (kafka != null) {
         String user = isToken ? JwtUserNameReader.of(credentials.secret()) : credentials.user();
-        log.info("Console login succeeded user={} mechanism={} client={}", user, mechanism, client);
+        log.info(
+            "Console login succeeded user={} mechanism={} client={}{}",
+            user,
+            mechanism,
+            client,
+            logTail);
         UserSession session = new UserSession(user, kafka, true, newSecret());
         session.setAuthorization(
             isToken
@@ -198,7 +216,11 @@ public final class Authenticator implements AutoCloseable {
         return session;
       }
     }
-    log.warn("Console login failed user={} client={}", plausible ? credentials.user() : "", client);
+    log.warn(
+        "Console login failed user={} client={}{}",
+        plausible ? credentials.user() : "",
+        client,
+        logTail);
     throw ConsoleException.unauthenticated(
         isToken && acceptsTokens()
             ? "Kafka did not accept this token."

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The console's two cookies. One holds the session id. The other carries the result message of an
  * action to the next page. The cookie names include the port, because browsers share cookies
- * between all ports of a host.
+ * between all ports of a host, and the cluster, because those of the root reach all paths.
  */
 final class Cookies {
   private static final int MAX_NOTICE_CHARS = 300;
@@ -18,9 +18,10 @@ final class Cookies {
   private final String noticeName;
   private final boolean servesTls;
 
-  Cookies(int port, boolean servesTls) {
-    sessionName = "castellan_session_" + port;
-    noticeName = "castellan_notice_" + port;
+  Cookies(int port, @Nullable String cluster, boolean servesTls) {
+    String owner = port + (cluster == null ? "" : "_" + cluster);
+    sessionName = "castellan_session_" + owner;
+    noticeName = "castellan_notice_" + owner;
     this.servesTls = servesTls;
   }
 

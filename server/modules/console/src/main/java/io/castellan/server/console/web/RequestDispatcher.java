@@ -57,7 +57,7 @@ public final class RequestDispatcher {
     this.authenticator = authenticator;
     this.hostAclGuard = hostAclGuard;
     this.originCheck = new RequestOriginCheck(config.allowedHosts());
-    this.cookies = new Cookies(port, config.tls() != null);
+    this.cookies = new Cookies(port, config.clusterName(), config.tls() != null);
     this.renderer = new HtmlTemplateRenderer(cluster, cookies);
     this.loginPages = new LoginPages(authenticator, cookies, renderer);
     this.amqpLoginPages =
@@ -227,19 +227,21 @@ public final class RequestDispatcher {
     try {
       String message = session.handle(request, route.handler(), input);
       log.info(
-          "Console action succeeded user={} client={} action=[{}]",
+          "Console action succeeded user={} client={} action=[{}]{}",
           user,
           client,
-          route.describe(input));
+          route.describe(input),
+          authenticator.logTail());
       return message;
     } catch (ConsoleException e) {
       // The exception's message is not logged, because a broker's error may quote a secret value.
       log.warn(
-          "Console action failed user={} client={} httpStatus={} action=[{}]",
+          "Console action failed user={} client={} httpStatus={} action=[{}]{}",
           user,
           client,
           e.status(),
-          route.describe(input));
+          route.describe(input),
+          authenticator.logTail());
       throw e;
     }
   }

@@ -59,6 +59,21 @@ public final class TemplateContext {
     return cluster.hasRegistry();
   }
 
+  /** Returns whether the console knows a Kafka Connect worker. */
+  public boolean hasConnect() {
+    return config.connectUrl() != null;
+  }
+
+  /** Returns the name that the operator gave the cluster, or null. */
+  public @Nullable String clusterName() {
+    return config.clusterName();
+  }
+
+  /** Returns the address of each cluster by name; empty if the console shows only one. */
+  public Map<String, String> clusterLinks() {
+    return request.clusterLinks();
+  }
+
   /** Returns whether the console knows a ZooKeeper address. */
   public boolean hasZooKeeper() {
     return config.zooKeeper() != null;

@@ -29,13 +29,13 @@
   }
 
   /**
-   * Replacing content would take away the user's focus, selection or open details.
+   * Replacing content would take away the user's focus, selection, open details or a form's error.
    * @param {Element} region
    */
   function isInUse(region) {
     const selection = getSelection();
     return (
-      region.querySelector(":focus-visible, input:focus, details[open]") !== null ||
+      region.querySelector(":focus-visible, input:focus, details[open], .form-feedback .alert") !== null ||
       document.querySelector("dialog[open]") !== null ||
       (selection !== null && !selection.isCollapsed && region.contains(selection.anchorNode))
     );

@@ -17,12 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(120)
-class WebhookSenderTest {
+class WebhookTest {
   private static final Duration NEVER = Duration.ofHours(1);
 
   private final WebhookReceiver receiver;
 
-  WebhookSenderTest() throws IOException {
+  WebhookTest() throws IOException {
     receiver = new WebhookReceiver();
   }
 
@@ -33,7 +33,7 @@ class WebhookSenderTest {
 
   @Test
   void escapesSlackMarkupInConsumerGroupId() throws Exception {
-    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+    try (AlertSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("<!channel> & \"all\""));
 
       assertEquals(
@@ -44,7 +44,7 @@ class WebhookSenderTest {
 
   @Test
   void userInfoOfTheUrlIsSentAsBasicCredentials() throws Exception {
-    try (WebhookSender sender = sender(receiver.url().replace("//", "//ops:p%40ss@"), NEVER)) {
+    try (AlertSender sender = sender(receiver.url().replace("//", "//ops:p%40ss@"), NEVER)) {
       sender.submit(notification("a"));
 
       assertEquals("Basic b3BzOnBAc3M=", receiver.take().authorization());
@@ -53,12 +53,12 @@ class WebhookSenderTest {
 
   @Test
   void serverErrorIsRetriedALimitedNumberOfTimesAndOrderIsKept() throws Exception {
-    receiver.respondWith(Collections.nCopies(WebhookSender.MAX_ATTEMPTS, 503));
-    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+    receiver.respondWith(Collections.nCopies(AlertSender.MAX_ATTEMPTS, 503));
+    try (AlertSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("first"));
       sender.submit(notification("second"));
 
-      for (int i = 0; i < WebhookSender.MAX_ATTEMPTS; i++) {
+      for (int i = 0; i < AlertSender.MAX_ATTEMPTS; i++) {
         assertEquals("first", nextSummary());
       }
       assertEquals("second", nextSummary());
@@ -68,7 +68,7 @@ class WebhookSenderTest {
   @Test
   void redirectIsNeitherFollowedNorRetried() throws Exception {
     receiver.respondWith(List.of(307));
-    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+    try (AlertSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("first"));
       await(() -> sender.lastFailure() != null);
       assertEquals("HTTP status 307; redirects are not followed", sender.lastFailure());
@@ -83,8 +83,8 @@ class WebhookSenderTest {
   @Test
   void webhookDeliveryFailsWithTimeoutIfReceiverNeverResponds() throws Exception {
     receiver.respondWith(
-        Collections.nCopies(WebhookSender.MAX_ATTEMPTS, WebhookReceiver.NO_RESPONSE));
-    try (WebhookSender sender = sender(receiver.url(), Duration.ofMillis(20))) {
+        Collections.nCopies(AlertSender.MAX_ATTEMPTS, WebhookReceiver.NO_RESPONSE));
+    try (AlertSender sender = sender(receiver.url(), Duration.ofMillis(20))) {
       sender.submit(notification("a"));
 
       await(() -> sender.lastFailure() != null);
@@ -95,11 +95,11 @@ class WebhookSenderTest {
   @Test
   void dropsNotificationsInsteadOfBlockingWhenWebhookHangs() throws Exception {
     receiver.respondWith(List.of(WebhookReceiver.NO_RESPONSE));
-    try (WebhookSender sender = sender(receiver.url(), NEVER)) {
+    try (AlertSender sender = sender(receiver.url(), NEVER)) {
       sender.submit(notification("stuck"));
       receiver.take();
 
-      for (int i = 0; i < WebhookSender.MAX_QUEUED; i++) {
+      for (int i = 0; i < AlertSender.MAX_QUEUED; i++) {
         assertTrue(sender.submit(notification("queued")));
       }
       assertFalse(sender.submit(notification("dropped")));
@@ -110,13 +110,13 @@ class WebhookSenderTest {
     return receiver.take().body().get("summary").asText();
   }
 
-  private static WebhookSender sender(String url, Duration timeout) {
-    return new WebhookSender(URI.create(url), timeout, new RetryBackoff(1, 1));
+  private static AlertSender sender(String url, Duration timeout) {
+    return new AlertSender(new Webhook(URI.create(url), timeout), new RetryBackoff(1, 1));
   }
 
-  private static AlertNotification notification(String group) {
+  static AlertNotification notification(String group) {
     Alert alert =
         new Alert(AlertTrackerTest.problem(ClusterProblemKind.HIGH_LAG, group), 0, true, true);
-    return AlertNotification.of(new AlertTracker.Transition(alert, false), "c1", 0);
+    return AlertNotification.of(new AlertTracker.Transition(alert, false), "c1", null, 0);
   }
 }
