@@ -111,6 +111,11 @@
       <artifactId>spring-rabbit</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>com.github.davidmoten</groupId>
+      <artifactId>subethasmtp</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

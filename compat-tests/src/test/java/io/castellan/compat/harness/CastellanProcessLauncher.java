@@ -219,6 +219,26 @@ public final class CastellanProcessLauncher {
         .withLogErrorCheck(ServerLogErrorScanner.of());
   }
 
+  /** Starts {@code castellan console} on a loopback port. */
+  public static ServerProcess console(Path directory, int port, String... options) {
+    List<String> arguments = new ArrayList<>(List.of(options));
+    arguments.add("--listener=127.0.0.1:" + port);
+    List<String> command =
+        JavaCommandBuilder.command(
+            flags(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS),
+            classPath(),
+            "io.castellan.server.main.ConsoleMain",
+            arguments);
+    return ServerProcess.start(
+            "castellan",
+            command,
+            directory,
+            Map.of(),
+            ReadinessProbe.http(port, "/health/ready"),
+            START_TIMEOUT)
+        .withLogErrorCheck(ServerLogErrorScanner.of());
+  }
+
   /** Starts the main class of {@code bin/rabbitmq-server}, which its environment configures. */
   public static ServerProcess rabbitMqServer(
       Path directory, Map<String, String> environment, ReadinessProbe ready) {
