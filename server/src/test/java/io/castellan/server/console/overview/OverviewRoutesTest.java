@@ -80,7 +80,7 @@ class OverviewRoutesTest {
               .results()
               .map(match -> match.group(1))
               .toList();
-      assertEquals(4, charts.size());
+      assertEquals(6, charts.size());
       charts.forEach(source -> console.get(source).expect(200));
       JsonNode empty = console.api("/overview");
       assertEquals(

@@ -49,7 +49,8 @@ class PathPrefixTest {
   @Test
   void everyAddressInATemplateGoesThroughThePrefix() throws Exception {
     Pattern bare =
-        Pattern.compile(URL_ATTRIBUTE + "(?!\"(?:#|\\$\\{page\\.(?:link|apiLink|asset)\\()).*");
+        Pattern.compile(
+            URL_ATTRIBUTE + "(?!\"(?:#|\\$\\{page\\.(?:link|apiLink|clusterLink|asset)\\()).*");
     assertTrue(bare.matcher("<a href=\"/topics\">").find());
     assertEquals(List.of(), matches("modules/console/src/main/jte", bare), "Use ${page.link(…)}");
   }

@@ -6,6 +6,7 @@ import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.metrics.CastellanVersion;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,9 +70,18 @@ public final class TemplateContext {
     return config.clusterName();
   }
 
-  /** Returns the address of each cluster by name; empty if the console shows only one. */
-  public Map<String, String> clusterLinks() {
-    return request.clusterLinks();
+  /** Returns the names of all clusters; none if the console shows only one. */
+  public Set<String> clusters() {
+    return request.mount().clusters().keySet();
+  }
+
+  /** Returns the address at which the browser reaches the overview of one of those. */
+  public String clusterLink(String name) {
+    String prefix = request.prefix();
+    Mount mount = request.mount();
+    return prefix.substring(0, prefix.length() - mount.path().length())
+        + mount.clusters().get(name)
+        + "/";
   }
 
   /** Returns whether the console knows a ZooKeeper address. */

@@ -45,12 +45,8 @@ final class WebRequest {
     return prefix;
   }
 
-  /** Returns the addresses at which the browser reaches the clusters on this port, by name. */
-  Map<String, String> clusterLinks() {
-    String root = prefix.substring(0, prefix.length() - mount.path().length());
-    Map<String, String> links = new LinkedHashMap<>();
-    mount.clusters().forEach((name, path) -> links.put(name, root + path + "/"));
-    return links;
+  Mount mount() {
+    return mount;
   }
 
   /** Returns the path of the JSON API, such as {@code /api/v1}. */
