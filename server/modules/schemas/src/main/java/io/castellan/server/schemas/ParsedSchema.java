@@ -26,6 +26,14 @@ public interface ParsedSchema {
   /** Returns the text over several lines, for people to read and compare. */
   String pretty();
 
+  /**
+   * Applies the rules that only a new version must follow, because other registries have stored
+   * schemas that break them.
+   *
+   * @throws InvalidSchemaException if the schema breaks one
+   */
+  default void checkNew() {}
+
   /** Returns the full names of a Protobuf schema's messages, the default one first. */
   default List<String> messageNames() {
     return List.of();

@@ -11,9 +11,13 @@ public final class SchemaLimits {
   /** The schemas that one references, directly or not. */
   public static final int MAX_REFERENCES = 500;
 
-  /**
-   * The nesting of a schema, of references and of a record. Protobuf's parsers have the same limit.
-   */
+  /** The nesting of a schema's text. An optional Avro record takes four levels of JSON. */
+  public static final int MAX_SCHEMA_DEPTH = 256;
+
+  /** The characters of a qualified name or a base URI, which every name below it repeats. */
+  public static final int MAX_NAME_CHARS = 512;
+
+  /** The nesting of a record and of references. Protobuf's own parsers have the same limit. */
   public static final int MAX_DEPTH = 100;
 
   /** The values in one decoded record. Each takes up to about 100 bytes of heap. */

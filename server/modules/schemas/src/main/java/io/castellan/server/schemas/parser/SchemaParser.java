@@ -5,6 +5,7 @@ import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;
+import io.castellan.server.schemas.avro.AvroSchema;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -39,7 +40,15 @@ public final class SchemaParser {
   public static ParsedSchema parse(SchemaText schema, Resolver resolver) {
     SchemaParser parser = new SchemaParser(resolver);
     parser.resolveReferences(schema);
-    throw new InvalidSchemaException(schema.type() + " is not supported");
+    try {
+      return switch (schema.type()) {
+        case AVRO -> AvroSchema.parse(schema.text(), parser.resolved.values());
+        default -> throw new InvalidSchemaException(schema.type() + " is not supported");
+      };
+    } catch (StackOverflowError e) {
+      // The libraries follow a chain of named types by recursion, however flat its text is.
+      throw new InvalidSchemaException("The schema's types are nested too deeply");
+    }
   }
 
   private void resolveReferences(SchemaText schema) {

@@ -1,0 +1,163 @@
+package io.castellan.server.schemas;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import com.fasterxml.jackson.core.json.JsonReadFeature;
+import com.fasterxml.jackson.core.util.DefaultIndenter;
+import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import com.fasterxml.jackson.core.util.Separators;
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.node.ValueNode;
+import java.io.UncheckedIOException;
+import java.math.BigDecimal;
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** Reads users' JSON within the limits, and keeps its numbers exact. */
+public final class SchemaJson {
+  /** Arithmetic on a number such as 1e999999999 would fill the heap. */
+  public static final int MAX_DIGITS = 1000;
+
+  private static final ObjectMapper DATA = mapper(SchemaLimits.MAX_DEPTH).build();
+
+  // Avro's parser allows comments.
+  private static final ObjectMapper SCHEMAS =
+      mapper(SchemaLimits.MAX_SCHEMA_DEPTH).enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
+
+  private static final DefaultPrettyPrinter PRETTY =
+      new DefaultPrettyPrinter(
+              Separators.createDefaultInstance()
+                  .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
+                  .withObjectEmptySeparator("")
+                  .withArrayEmptySeparator(""))
+          .withArrayIndenter(new DefaultIndenter("  ", "\n"));
+
+  private SchemaJson() {}
+
+  /**
+   * Parses a record's JSON.
+   *
+   * @throws InvalidDataException if it is not JSON or exceeds a limit
+   */
+  public static JsonNode parse(String text) {
+    return read(DATA, text, reason -> new InvalidDataException("The value " + reason));
+  }
+
+  /** Parses a record's JSON from UTF-8, and leaves the buffer's position alone. */
+  public static JsonNode parse(ByteBuffer bytes) {
+    return parse(new PayloadReader(bytes, new DataPath()).text(bytes.remaining()));
+  }
+
+  /**
+   * Parses a schema's JSON.
+   *
+   * @throws InvalidSchemaException if it is not JSON or exceeds a limit
+   */
+  public static JsonNode parseSchema(String text) {
+    return read(SCHEMAS, text, reason -> new InvalidSchemaException("The schema " + reason));
+  }
+
+  /** Returns a copy with the properties of every object in alphabetical order. */
+  public static JsonNode sorted(JsonNode node) {
+    if (node.isArray()) {
+      ArrayNode copy = JsonNodeFactory.instance.arrayNode();
+      node.forEach(item -> copy.add(sorted(item)));
+      return copy;
+    }
+    if (node.isObject()) {
+      Map<String, JsonNode> properties = new TreeMap<>();
+      node.forEachEntry((name, value) -> properties.put(name, sorted(value)));
+      return new ObjectNode(JsonNodeFactory.instance, properties);
+    }
+    return node;
+  }
+
+  /** Returns a schema with one property or item on each line, unless that multiplies its size. */
+  public static String pretty(String schema) {
+    JsonNode node = parseSchema(schema);
+    try {
+      return indentChars(node, 0) > SchemaLimits.MAX_TOTAL_CHARS
+          ? schema
+          : SCHEMAS.writer(PRETTY).writeValueAsString(node);
+    } catch (JsonProcessingException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static long indentChars(JsonNode node, int indent) {
+    long total = indent;
+    for (JsonNode child : node) {
+      total += indentChars(child, indent + 2);
+    }
+    return total;
+  }
+
+  private static JsonNode read(
+      ObjectMapper mapper, String text, Function<String, RuntimeException> failure) {
+    try {
+      JsonNode node = mapper.readTree(text);
+      if (node.isMissingNode()) {
+        throw failure.apply("is empty");
+      }
+      return node;
+    } catch (StreamConstraintsException e) {
+      throw failure.apply(
+          "exceeds a limit: " + e.getOriginalMessage().replaceFirst(", from `.*`", ""));
+    } catch (JsonProcessingException e) {
+      JsonLocation at = e.getLocation();
+      String place =
+          at == null ? "" : " at line " + at.getLineNr() + ", column " + at.getColumnNr();
+      String reason =
+          e.getOriginalMessage()
+              .replaceFirst("(?s) \\((start marker|for \\w+ starting|bound as) .*", "");
+      throw failure.apply("is not valid JSON" + place + ": " + reason);
+    } catch (NumberFormatException e) {
+      throw failure.apply("has a number with more than " + MAX_DIGITS + " digits");
+    }
+  }
+
+  private static JsonMapper.Builder mapper(int maxDepth) {
+    StreamReadConstraints limits =
+        StreamReadConstraints.builder()
+            .maxNestingDepth(maxDepth)
+            .maxNumberLength(MAX_DIGITS)
+            // A value in an object comes with a name.
+            .maxTokenCount(2L * SchemaLimits.MAX_VALUES)
+            .build();
+    // A shared table of names would keep those of every record that was ever read.
+    JsonFactory factory =
+        JsonFactory.builder()
+            .streamReadConstraints(limits)
+            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
+            .build();
+    return JsonMapper.builder(factory)
+        .nodeFactory(new BoundedNumbers())
+        .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+        .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
+  }
+
+  private static final class BoundedNumbers extends JsonNodeFactory {
+    private static final long serialVersionUID = 1L;
+
+    @Override
+    public ValueNode numberNode(BigDecimal value) {
+      if (Math.abs((long) value.scale()) > MAX_DIGITS) {
+        throw new NumberFormatException();
+      }
+      return super.numberNode(value);
+    }
+  }
+}

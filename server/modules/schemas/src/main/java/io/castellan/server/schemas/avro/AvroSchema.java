@@ -1,0 +1,182 @@
+package io.castellan.server.schemas.avro;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.schemas.Direction;
+import io.castellan.server.schemas.Incompatibility;
+import io.castellan.server.schemas.InvalidSchemaException;
+import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.schemas.SchemaJson;
+import io.castellan.server.schemas.SchemaType;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.apache.avro.NameValidator;
+import org.apache.avro.Schema;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An Avro schema. Only Avro's parser is used. Its datum readers load the classes that a schema
+ * names, and neither they nor its compatibility check have a bound on memory.
+ */
+public final class AvroSchema implements ParsedSchema {
+  /** Avro copies the namespace into every name, so the two sizes multiply. */
+  private static final long MAX_QUALIFIED_CHARS = 16 << 20;
+
+  private static final Set<String> NESTING_KEYS = Set.of("type", "fields", "items", "values");
+  private static final Set<String> OTHER_KEYS =
+      Set.of("name", "namespace", "doc", "symbols", "size", "default", "order");
+
+  private final Schema schema;
+  private final String canonical;
+
+  private AvroSchema(Schema schema, String canonical) {
+    this.schema = schema;
+    this.canonical = canonical;
+  }
+
+  /** Parses a schema after its references, each of which follows those that it needs. */
+  @SuppressWarnings("deprecation") // Nothing else prints a referenced type as its name.
+  public static ParsedSchema parse(String text, Collection<String> references) {
+    long qualifiedChars = qualifiedChars(text);
+    for (String reference : references) {
+      qualifiedChars += qualifiedChars(reference);
+    }
+    if (qualifiedChars > MAX_QUALIFIED_CHARS) {
+      throw new InvalidSchemaException(
+          "The schema's full names have more than " + MAX_QUALIFIED_CHARS + " characters in all");
+    }
+    // Confluent's registry does not check defaults either.
+    Schema.Parser parser =
+        new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
+    AvroSchema parsed;
+    try {
+      new LinkedHashSet<>(references).forEach(parser::parse);
+      List<Schema> referenced = List.copyOf(parser.getTypes().values());
+      Schema schema = parser.parse(text);
+      parsed = new AvroSchema(schema, schema.toString(referenced, false));
+    } catch (RuntimeException e) {
+      // For a schema that is only a name, Avro's message has a placeholder and not the name.
+      String reason = String.valueOf(e.getMessage());
+      throw new InvalidSchemaException(
+          reason.contains("UnresolvedSchema") ? "Undefined type in " + text : reason);
+    }
+    // A type that is used before its definition moves there, which can nest the text more deeply.
+    SchemaJson.parseSchema(parsed.canonical);
+    return parsed;
+  }
+
+  @Override
+  public SchemaType type() {
+    return SchemaType.AVRO;
+  }
+
+  @Override
+  public String canonical() {
+    return canonical;
+  }
+
+  @Override
+  public String normalized() {
+    return normalize(SchemaJson.parseSchema(canonical)).toString();
+  }
+
+  @Override
+  public String pretty() {
+    return SchemaJson.pretty(canonical);
+  }
+
+  /** Checks the names. Avro before 1.12 allowed any namespace. */
+  @Override
+  public void checkNew() {
+    checkNames(SchemaJson.parseSchema(canonical));
+  }
+
+  @Override
+  public List<Incompatibility> checkReads(ParsedSchema writer, Direction direction) {
+    return AvroCompatibility.check(schema, ((AvroSchema) writer).schema, direction);
+  }
+
+  @Override
+  public JsonNode decode(ByteBuffer payload) {
+    return AvroDecoder.decode(schema, payload);
+  }
+
+  @Override
+  public byte[] encode(String json, @Nullable String messageName) {
+    return AvroEncoder.encode(schema, SchemaJson.parse(json));
+  }
+
+  private static long qualifiedChars(String text) {
+    return qualifiedChars(SchemaJson.parseSchema(text), 0);
+  }
+
+  private static long qualifiedChars(JsonNode node, int namespaceChars) {
+    int ownChars =
+        Math.max(
+            node.path("namespace").asText().length(), node.path("name").asText().lastIndexOf('.'));
+    long total = node.isTextual() ? namespaceChars : 0;
+    for (JsonNode child : node) {
+      total += qualifiedChars(child, Math.max(namespaceChars, ownChars));
+    }
+    return total;
+  }
+
+  private static void checkNames(JsonNode node) {
+    if (node.isArray()) {
+      node.forEach(AvroSchema::checkNames);
+    } else if (node.isObject()) {
+      String namespace = node.path("namespace").asText();
+      List<String> names =
+          new ArrayList<>(namespace.isEmpty() ? List.of() : List.of(namespace.split("\\.", -1)));
+      node.path("symbols").forEach(symbol -> names.add(symbol.asText()));
+      if (node.has("name")) {
+        names.add(node.path("name").asText());
+      }
+      for (String name : names) {
+        NameValidator.Result result = NameValidator.UTF_VALIDATOR.validate(name);
+        if (!result.isOK()) {
+          throw new InvalidSchemaException(result.getErrors());
+        }
+      }
+      NESTING_KEYS.forEach(key -> checkNames(node.path(key)));
+    }
+  }
+
+  /** Sorts the custom properties and the aliases. Avro has put everything else in a fixed order. */
+  private static JsonNode normalize(JsonNode node) {
+    if (node.isArray()) {
+      return JsonNodeFactory.instance
+          .arrayNode()
+          .addAll(node.valueStream().map(AvroSchema::normalize).toList());
+    }
+    if (!node.isObject()) {
+      return node;
+    }
+    ObjectNode result = JsonNodeFactory.instance.objectNode();
+    Map<String, JsonNode> custom = new TreeMap<>();
+    node.forEachEntry(
+        (key, value) -> {
+          if (NESTING_KEYS.contains(key)) {
+            result.set(key, normalize(value));
+          } else if (OTHER_KEYS.contains(key)) {
+            result.set(key, SchemaJson.sorted(value));
+          } else if (key.equals("aliases") && value.isArray()) {
+            result
+                .putArray(key)
+                .addAll(
+                    value.valueStream().sorted(Comparator.comparing(JsonNode::asText)).toList());
+          } else {
+            custom.put(key, SchemaJson.sorted(value));
+          }
+        });
+    return result.setAll(custom);
+  }
+}
