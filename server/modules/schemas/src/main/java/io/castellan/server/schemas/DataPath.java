@@ -3,6 +3,7 @@ package io.castellan.server.schemas;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * The place that a decoder or encoder has reached in one record. It names the field in errors, and
@@ -77,6 +78,16 @@ public final class DataPath {
     text = text.length() > 40 ? text.substring(0, 40) + "..." : text;
     return error(
         "expected " + what + ", but found " + (found.isTextual() ? '"' + text + '"' : text));
+  }
+
+  public InvalidDataException expectedOneOf(Stream<String> choices, JsonNode found) {
+    List<String> first = choices.limit(11).map(SchemaLimits::abbreviate).toList();
+    return expected(
+        "one of "
+            + (first.size() > 10
+                ? String.join(", ", first.subList(0, 10)) + ", ..."
+                : String.join(", ", first)),
+        found);
   }
 
   private void push(Object step) {

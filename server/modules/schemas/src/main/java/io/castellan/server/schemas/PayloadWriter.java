@@ -11,7 +11,7 @@ import java.util.List;
 
 /** Converts JSON scalars to the primitives that Avro and Protobuf share, and writes those. */
 public final class PayloadWriter {
-  private final ByteBuf out = Unpooled.buffer();
+  private final ByteBuf out = Unpooled.buffer(16);
   private final DataPath path;
 
   public PayloadWriter(DataPath path) {

@@ -15,7 +15,6 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.apache.avro.LogicalTypes;
 import org.apache.avro.Schema;
 import org.apache.avro.util.internal.Accessor;
@@ -127,7 +126,7 @@ final class AvroEncoder {
 
   private void writeSymbol(Schema schema, JsonNode value) {
     if (!value.isTextual() || !schema.hasEnumSymbol(value.textValue())) {
-      throw path.expected("one of " + firstFew(schema.getEnumSymbols().stream()), value);
+      throw path.expectedOneOf(schema.getEnumSymbols().stream(), value);
     }
     out.zigzag(schema.getEnumOrdinal(value.textValue()));
   }
@@ -169,7 +168,7 @@ final class AvroEncoder {
     } else if (failures.size() == 1) {
       throw failures.get(0);
     } else {
-      throw path.expected("one of " + firstFew(branches.stream().map(Schema::getFullName)), value);
+      throw path.expectedOneOf(branches.stream().map(Schema::getFullName), value);
     }
   }
 
@@ -241,12 +240,5 @@ final class AvroEncoder {
     if (!matches) {
       throw path.expected(expected, value);
     }
-  }
-
-  private static String firstFew(Stream<String> names) {
-    List<String> first = names.limit(11).map(SchemaLimits::abbreviate).toList();
-    return first.size() > 10
-        ? String.join(", ", first.subList(0, 10)) + ", ..."
-        : String.join(", ", first);
   }
 }

@@ -6,6 +6,7 @@ import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;
 import io.castellan.server.schemas.avro.AvroSchema;
+import io.castellan.server.schemas.protobuf.ProtobufSchema;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -43,6 +44,7 @@ public final class SchemaParser {
     try {
       return switch (schema.type()) {
         case AVRO -> AvroSchema.parse(schema.text(), parser.resolved.values());
+        case PROTOBUF -> ProtobufSchema.parse(schema.text(), parser.resolved);
         default -> throw new InvalidSchemaException(schema.type() + " is not supported");
       };
     } catch (StackOverflowError e) {

@@ -1,0 +1,113 @@
+package io.castellan.server.schemas.protobuf;
+
+import com.squareup.wire.schema.internal.parser.OptionElement;
+import io.castellan.server.schemas.InvalidSchemaException;
+import io.castellan.server.schemas.SchemaLimits;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/** Indented .proto text of bounded size. */
+final class ProtoOutput {
+  private final StringBuilder text = new StringBuilder();
+  private int depth;
+
+  ProtoOutput add(String more) {
+    if (!more.equals("\n") && !text.isEmpty() && text.charAt(text.length() - 1) == '\n') {
+      text.append("  ".repeat(depth));
+    }
+    // What is stored must parse again.
+    if (text.append(more).length() > SchemaLimits.MAX_SCHEMA_CHARS) {
+      throw new InvalidSchemaException(
+          "As .proto text, the schema has more than "
+              + SchemaLimits.MAX_SCHEMA_CHARS
+              + " characters");
+    }
+    return this;
+  }
+
+  void indented(Runnable body) {
+    depth++;
+    body.run();
+    depth--;
+  }
+
+  /** Writes {@code head { body }} and ends the line. */
+  void block(String head, Runnable body) {
+    add(head + " {").indented(body);
+    add("}\n");
+  }
+
+  /** Writes the items after a line break, if there are any. */
+  <T> void section(List<T> items, Consumer<T> print) {
+    if (!items.isEmpty()) {
+      add("\n");
+      items.forEach(print);
+    }
+  }
+
+  /** Writes each item on a line of its own, with commas, between two brackets. */
+  <T> void list(String open, Collection<T> items, Consumer<T> print, String close) {
+    add(open)
+        .indented(
+            () -> {
+              String separator = "\n";
+              for (T item : items) {
+                add(separator);
+                print.accept(item);
+                separator = ",\n";
+              }
+            });
+    add("\n").add(close);
+  }
+
+  /**
+   * Writes an option's value as Wire parsed it, in a form that Protobuf's text format also reads.
+   */
+  void value(Object value, boolean sorted) {
+    if (value instanceof Map<?, ?> map) {
+      Map<?, ?> entries = sorted ? new TreeMap<>(map) : map;
+      list(
+          "{",
+          entries.entrySet(),
+          entry -> add(entry.getKey() + ": ").value(entry.getValue(), sorted),
+          "}");
+    } else if (value instanceof List<?> items) {
+      list("[", items, item -> value(item, sorted), "]");
+    } else if (value instanceof OptionElement.OptionPrimitive primitive) {
+      add(primitive.getValue().toString());
+    } else {
+      add(quote(value.toString()));
+    }
+  }
+
+  void value(OptionElement option, boolean sorted) {
+    switch (option.getKind()) {
+      case BOOLEAN, NUMBER, ENUM -> add(option.getValue().toString());
+      default -> value(option.getValue(), sorted);
+    }
+  }
+
+  static String quote(String value) {
+    StringBuilder quoted = new StringBuilder("\"");
+    for (int i = 0; i < value.length(); i++) {
+      char c = value.charAt(i);
+      int named = "\"\\\n\r\t".indexOf(c);
+      if (named >= 0) {
+        quoted.append('\\').append("\"\\nrt".charAt(named));
+      } else if (c < ' ') {
+        quoted.append("\\%03o".formatted((int) c));
+      } else {
+        quoted.append(c);
+      }
+    }
+    return quoted.append('"').toString();
+  }
+
+  @Override
+  public String toString() {
+    return text.toString();
+  }
+}

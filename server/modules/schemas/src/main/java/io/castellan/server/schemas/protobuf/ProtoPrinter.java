@@ -1,0 +1,325 @@
+package io.castellan.server.schemas.protobuf;
+
+import com.google.protobuf.Descriptors.Descriptor;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Descriptors.MethodDescriptor;
+import com.squareup.wire.schema.Field;
+import com.squareup.wire.schema.internal.parser.EnumConstantElement;
+import com.squareup.wire.schema.internal.parser.EnumElement;
+import com.squareup.wire.schema.internal.parser.ExtendElement;
+import com.squareup.wire.schema.internal.parser.ExtensionsElement;
+import com.squareup.wire.schema.internal.parser.FieldElement;
+import com.squareup.wire.schema.internal.parser.MessageElement;
+import com.squareup.wire.schema.internal.parser.OneOfElement;
+import com.squareup.wire.schema.internal.parser.OptionElement;
+import com.squareup.wire.schema.internal.parser.ProtoFileElement;
+import com.squareup.wire.schema.internal.parser.ReservedElement;
+import com.squareup.wire.schema.internal.parser.ServiceElement;
+import com.squareup.wire.schema.internal.parser.TypeElement;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import kotlin.ranges.IntRange;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Prints a file in the layout of Confluent's registry, without comments. Messages keep their order,
+ * because records name them by index.
+ */
+final class ProtoPrinter {
+  private final ProtoOutput out = new ProtoOutput();
+
+  /** Present when normalizing, which sorts what has no order and qualifies names. */
+  private final @Nullable Symbols symbols;
+
+  private ProtoPrinter(@Nullable Symbols symbols) {
+    this.symbols = symbols;
+  }
+
+  static String canonical(ProtoFileElement file) {
+    return new ProtoPrinter(null).file(file);
+  }
+
+  static String normalized(ProtoFileElement file, Symbols symbols) {
+    return new ProtoPrinter(symbols).file(file);
+  }
+
+  private String file(ProtoFileElement file) {
+    String scope = Objects.requireNonNullElse(file.getPackageName(), "");
+    // A descriptor does not say whether its file declared proto2, which is the default.
+    if (file.getSyntax() != null
+        && (symbols == null || file.getSyntax().toString().equals("proto3"))) {
+      out.add("syntax = \"" + file.getSyntax() + "\";\n");
+    }
+    if (!scope.isEmpty()) {
+      out.add("package " + scope + ";\n");
+    }
+    List<String> imports = new ArrayList<>();
+    sorted(file.getImports(), path -> path).forEach(path -> imports.add(ProtoOutput.quote(path)));
+    sorted(file.getPublicImports(), path -> path)
+        .forEach(path -> imports.add("public " + ProtoOutput.quote(path)));
+    sorted(file.getWeakImports(), path -> path)
+        .forEach(path -> imports.add("weak " + ProtoOutput.quote(path)));
+    out.section(imports, path -> out.add("import " + path + ";\n"));
+    options(scope, file.getOptions());
+    types(scope, file.getTypes());
+    out.section(file.getExtendDeclarations(), extend -> extend(scope, extend));
+    out.section(file.getServices(), service -> service(scope, service));
+    return out.toString().isEmpty() ? "syntax = \"proto2\";\n" : out.toString();
+  }
+
+  private void types(String scope, List<TypeElement> types) {
+    List<TypeElement> ordered = new ArrayList<>(types);
+    ordered.sort(Comparator.comparing(type -> type instanceof EnumElement));
+    out.section(
+        ordered,
+        type -> {
+          if (type instanceof MessageElement message) {
+            out.block(
+                "message " + message.getName(),
+                () -> message(Symbols.qualify(scope, message.getName()), message));
+          } else {
+            out.block("enum " + type.getName(), () -> enumeration(scope, (EnumElement) type));
+          }
+        });
+  }
+
+  private void message(String scope, MessageElement message) {
+    reserved(message.getReserveds());
+    options(scope, message.getOptions());
+    fields(scope, message.getFields());
+    out.section(
+        sorted(message.getOneOfs(), OneOfElement::getName),
+        oneOf ->
+            out.block(
+                "oneof " + oneOf.getName(),
+                () -> {
+                  options(scope, oneOf.getOptions());
+                  fields(scope, oneOf.getFields());
+                }));
+    out.section(
+        ranges(message.getExtensions().stream().map(ExtensionsElement::getValues).toList()),
+        ranges -> out.add("extensions " + ranges + ";\n"));
+    out.section(message.getExtendDeclarations(), extend -> extend(scope, extend));
+    Set<String> entries = new HashSet<>();
+    for (FieldElement field : message.getFields()) {
+      if (symbols != null && isOwnMap(symbols.field(scope, field.getName()))) {
+        entries.add(symbols.field(scope, field.getName()).getMessageType().getName());
+      }
+    }
+    types(
+        scope,
+        message.getNestedTypes().stream()
+            .filter(type -> !entries.contains(type.getName()))
+            .toList());
+  }
+
+  /** Whether {@code map<K, V>} declares exactly this field and its entry. */
+  private static boolean isOwnMap(FieldDescriptor field) {
+    return Symbols.isMap(field)
+        && !field.isExtension()
+        && field
+            .getMessageType()
+            .getFullName()
+            .equals(
+                field.getContainingType().getFullName()
+                    + "."
+                    + DescriptorBuilder.entryName(field.getName()));
+  }
+
+  private void enumeration(String scope, EnumElement element) {
+    reserved(element.getReserveds());
+    options(scope, element.getOptions());
+    // The first constant is the default, so it stays first.
+    List<EnumConstantElement> constants = element.getConstants();
+    out.section(
+        sorted(
+            constants,
+            constant -> constant.equals(constants.get(0)) ? Long.MIN_VALUE : constant.getTag()),
+        constant -> {
+          out.add(constant.getName() + " = " + constant.getTag());
+          inlineOptions(scope, constant.getOptions());
+        });
+  }
+
+  private void extend(String scope, ExtendElement extend) {
+    String target =
+        symbols == null || extend.getFields().isEmpty()
+            ? extend.getName()
+            : "."
+                + symbols
+                    .field(scope, extend.getFields().get(0).getName())
+                    .getContainingType()
+                    .getFullName();
+    out.block("extend " + target, () -> fields(scope, extend.getFields()));
+  }
+
+  private void service(String scope, ServiceElement service) {
+    out.block(
+        "service " + service.getName(),
+        () -> {
+          options(scope, service.getOptions());
+          out.section(
+              service.getRpcs(),
+              rpc -> {
+                MethodDescriptor method =
+                    symbols == null ? null : symbols.method(service.getName(), rpc.getName());
+                String head =
+                    "rpc %s (%s%s) returns (%s%s)"
+                        .formatted(
+                            rpc.getName(),
+                            rpc.getRequestStreaming() ? "stream " : "",
+                            method == null
+                                ? rpc.getRequestType()
+                                : "." + method.getInputType().getFullName(),
+                            rpc.getResponseStreaming() ? "stream " : "",
+                            method == null
+                                ? rpc.getResponseType()
+                                : "." + method.getOutputType().getFullName());
+                if (rpc.getOptions().isEmpty()) {
+                  out.add(head + ";\n");
+                } else {
+                  out.block(head, () -> options(scope, rpc.getOptions()));
+                }
+              });
+        });
+  }
+
+  private void fields(String scope, List<FieldElement> fields) {
+    out.section(sorted(fields, FieldElement::getTag), field -> field(scope, field));
+  }
+
+  private void field(String scope, FieldElement field) {
+    Field.Label label = field.getLabel();
+    String type = field.getType();
+    if (symbols != null) {
+      FieldDescriptor linked = symbols.field(scope, field.getName());
+      type = Symbols.typeName(linked);
+      if (isOwnMap(linked)) {
+        Descriptor entry = linked.getMessageType();
+        label = null;
+        type =
+            "map<"
+                + Symbols.typeName(entry.findFieldByNumber(1))
+                + ", "
+                + Symbols.typeName(entry.findFieldByNumber(2))
+                + ">";
+      }
+    }
+    out.add(
+        (label == null ? "" : label.name().toLowerCase(Locale.ROOT) + " ")
+            + type
+            + " "
+            + field.getName()
+            + " = "
+            + field.getTag());
+    List<OptionElement> options = new ArrayList<>(field.getOptions());
+    if (field.getDefaultValue() != null) {
+      boolean text =
+          type.equals("string")
+              || type.equals("bytes")
+              || !field.getDefaultValue().matches("[\\w.+-]+");
+      options.add(
+          new OptionElement(
+              "default",
+              text ? OptionElement.Kind.STRING : OptionElement.Kind.ENUM,
+              field.getDefaultValue(),
+              false));
+    }
+    String jsonName = field.getJsonName();
+    if (jsonName != null
+        && (symbols == null || !jsonName.equals(DescriptorBuilder.camelCase(field.getName())))) {
+      options.add(new OptionElement("json_name", OptionElement.Kind.STRING, jsonName, false));
+    }
+    inlineOptions(scope, options);
+  }
+
+  private void reserved(List<ReservedElement> reserved) {
+    out.section(
+        ranges(reserved.stream().map(ReservedElement::getValues).toList()),
+        ranges -> out.add("reserved " + ranges + ";\n"));
+  }
+
+  /** Returns the text of each statement. Normalized, each has one name, number or range. */
+  private List<String> ranges(List<List<Object>> statements) {
+    if (symbols == null) {
+      return statements.stream()
+          .map(values -> values.stream().map(ProtoPrinter::range).collect(Collectors.joining(", ")))
+          .toList();
+    }
+    return statements.stream().flatMap(List::stream).map(ProtoPrinter::range).sorted().toList();
+  }
+
+  private static String range(Object value) {
+    if (value instanceof IntRange range) {
+      int last = range.getLast();
+      return range.getFirst()
+          + (last == range.getFirst()
+              ? ""
+              : " to " + (last >= RawMessage.MAX_FIELD_NUMBER ? "max" : String.valueOf(last)));
+    }
+    return value instanceof String name ? ProtoOutput.quote(name) : value.toString();
+  }
+
+  private void options(String scope, List<OptionElement> options) {
+    out.section(
+        sorted(options, option -> optionName(scope, option)),
+        option -> {
+          out.add("option ");
+          option(scope, option);
+          out.add(";\n");
+        });
+  }
+
+  private void inlineOptions(String scope, List<OptionElement> options) {
+    if (options.size() == 1) {
+      out.add(" [");
+      option(scope, options.get(0));
+      out.add("]");
+    } else if (!options.isEmpty()) {
+      out.list(
+          " [",
+          sorted(options, option -> optionName(scope, option)),
+          option -> option(scope, option),
+          "]");
+    }
+    out.add(";\n");
+  }
+
+  private void option(String scope, OptionElement option) {
+    out.add(optionName(scope, option));
+    if (option.getValue() instanceof OptionElement inner) {
+      out.add(".");
+      option(scope, inner);
+    } else {
+      out.add(" = ").value(option, symbols != null);
+    }
+  }
+
+  private String optionName(String scope, OptionElement option) {
+    if (!option.isParenthesized()) {
+      return option.getName();
+    }
+    return "("
+        + (symbols == null ? option.getName() : symbols.optionName(scope, option.getName()))
+        + ")";
+  }
+
+  private <T, K extends Comparable<K>> List<T> sorted(List<T> items, Function<T, K> key) {
+    if (symbols == null) {
+      return items;
+    }
+    return items.stream()
+        .map(item -> Map.entry(key.apply(item), item))
+        .sorted(Map.Entry.comparingByKey())
+        .map(Map.Entry::getValue)
+        .toList();
+  }
+}
