@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.ZooCfg;
 import io.castellan.server.kafka.admin.AutoTopicCreationManager;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.TopicNames;
@@ -12,6 +11,7 @@ import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.lifecycle.EmbeddedModeFlag;
+import io.castellan.server.startup.ServerConfig;
 import io.netty.util.concurrent.GlobalEventExecutor;
 import java.util.HashMap;
 import java.util.Map;
@@ -36,11 +36,10 @@ public final class EmbeddedServer {
   }
 
   /** Starts a node, as {@link Node#start} does. */
-  public static EmbeddedServer start(ZooCfg zooKeeper, @Nullable BrokerConfig broker)
-      throws Exception {
+  public static EmbeddedServer start(ServerConfig config) throws Exception {
     EmbeddedModeFlag.enable();
     try {
-      return new EmbeddedServer(Node.start(zooKeeper, broker), broker);
+      return new EmbeddedServer(Node.startEmbedded(config), config.broker());
     } catch (Exception e) {
       endGlobalExecutorThread();
       throw e;
@@ -54,7 +53,7 @@ public final class EmbeddedServer {
   }
 
   /**
-   * Validates a topic as CreateTopics does, and writes it to ZooKeeper for the controller.
+   * Validates a topic as CreateTopics does, and hands it to the controller.
    *
    * @throws IllegalArgumentException if the topic is invalid or exists
    */

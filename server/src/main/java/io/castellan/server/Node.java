@@ -151,7 +151,7 @@ public final class Node implements AutoCloseable {
   }
 
   /** The application's own {@code RABBITMQ_*} variables are about another server. */
-  private static Node startEmbedded(ServerConfig config) throws Exception {
+  static Node startEmbedded(ServerConfig config) throws Exception {
     return new Node(prepared(config.withBrokersAmqp(Map.of(), false), false), false).startOrClose();
   }
 

@@ -56,7 +56,11 @@ final class CastellanTestExtension
           AnnotationSupport.findAnnotation(owner.getElement(), CastellanTest.class).orElseThrow();
       WithAmqp amqp =
           AnnotationSupport.findAnnotation(owner.getElement(), WithAmqp.class).orElse(null);
-      EmbeddedCastellan cluster = builderOf(annotation, amqp).start();
+      EmbeddedCastellan.Builder builder = builderOf(annotation, amqp);
+      if (AnnotationSupport.isAnnotated(owner.getElement(), WithKraft.class)) {
+        builder.kraft();
+      }
+      EmbeddedCastellan cluster = builder.start();
       stored = new JUnitClusterResource(cluster, cluster::close);
       owner.getStore(NAMESPACE).put(owner.getUniqueId(), stored);
     }

@@ -94,7 +94,20 @@ public final class EmbeddedCastellan implements AutoCloseable {
     return join(node -> node.bootstrapServers(listener));
   }
 
-  /** Returns the connect string for a ZooKeeper client, with every node, running or not. */
+  /**
+   * Returns the value for an admin client's {@code bootstrap.controllers}.
+   *
+   * @throws IllegalStateException unless the cluster runs in KRaft mode
+   */
+  public String bootstrapControllers() {
+    return join(EmbeddedNode::bootstrapControllers);
+  }
+
+  /**
+   * Returns the connect string for a ZooKeeper client, with every node, running or not.
+   *
+   * @throws IllegalStateException if the cluster runs in KRaft mode
+   */
   public String zooKeeperConnect() {
     return join(EmbeddedNode::zooKeeperConnect);
   }
@@ -149,7 +162,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
    *
    * @param config the topic's config, such as {@code cleanup.policy}
    * @throws IllegalArgumentException if the topic exists or Kafka would reject it
-   * @throws IllegalStateException if the cluster has no brokers or no ZooKeeper quorum
+   * @throws IllegalStateException if the cluster has no brokers or no quorum
    */
   public synchronized void createTopic(
       String name, int partitions, int replicationFactor, Map<String, String> config) {
@@ -168,7 +181,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
         () -> allRunning(server -> server.liveBrokers().equals(running)));
     ServerHandle server = requireNonNull(node(running.iterator().next()).startedServer());
     Future<?> stored = server.createTopic(name, partitions, replicationFactor, config);
-    await("ZooKeeper to store topic " + name, stored::isDone);
+    await("the cluster to store topic " + name, stored::isDone);
     try {
       stored.get();
     } catch (ExecutionException e) {
@@ -274,7 +287,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
 
   /**
    * Waits until all running nodes serve clients. Returns at once if too few nodes are running to
-   * form a ZooKeeper quorum.
+   * form a quorum.
    */
   void awaitReady() {
     if (!hasQuorum()) {
@@ -282,7 +295,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
     }
     Set<Integer> running = runningIds();
     await("the nodes to start", () -> allRunning(server -> true));
-    if (nodes.size() > 1) {
+    if (nodes.size() > 1 && !node(1).isKraft()) {
       await(
           "ZooKeeper to elect a leader",
           () -> running.stream().map(this::node).allMatch(EmbeddedNode::isZooKeeperServing));
@@ -385,6 +398,7 @@ public final class EmbeddedCastellan implements AutoCloseable {
     private int nodes = 1;
     private boolean amqp;
     private boolean zooKeeperOnly;
+    private boolean kraft;
 
     private Builder() {}
 
@@ -400,6 +414,12 @@ public final class EmbeddedCastellan implements AutoCloseable {
     /** Runs ZooKeeper without Kafka. */
     public Builder zooKeeperOnly() {
       zooKeeperOnly = true;
+      return this;
+    }
+
+    /** Runs Kafka in KRaft mode, without ZooKeeper. Every node is a broker and a controller. */
+    public Builder kraft() {
+      kraft = true;
       return this;
     }
 
@@ -501,6 +521,10 @@ public final class EmbeddedCastellan implements AutoCloseable {
         throw new IllegalArgumentException(
             "AMQP needs a broker. Remove amqp, or remove zooKeeperOnly");
       }
+      if (kraft && (zooKeeperOnly || !zooKeeperConfig.isEmpty())) {
+        throw new IllegalArgumentException(
+            "KRaft mode has no ZooKeeper. Remove kraft, or zooKeeperOnly and zooKeeperConfig");
+      }
       brokerConfigByNode.keySet().forEach(id -> checkNodeId(id, nodes));
       List<Map<String, String>> brokers = new ArrayList<>();
       for (int id = 1; id <= nodes && !zooKeeperOnly; id++) {
@@ -509,7 +533,8 @@ public final class EmbeddedCastellan implements AutoCloseable {
         brokers.add(overrides);
       }
       return EmbeddedCastellan.start(
-          new TestClusterSpec(nodes, zooKeeperConfig, brokers, amqp ? amqpConfig : null), topics);
+          new TestClusterSpec(nodes, kraft, zooKeeperConfig, brokers, amqp ? amqpConfig : null),
+          topics);
     }
   }
 }

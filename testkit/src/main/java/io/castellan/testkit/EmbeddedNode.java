@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One node of an {@link EmbeddedCastellan}: a ZooKeeper server and, unless the cluster runs only
- * ZooKeeper, a Kafka broker. A node keeps its ports and its data when it is stopped and started
- * again. Thread-safe.
+ * ZooKeeper, a Kafka broker; or in KRaft mode a controller and a broker. A node keeps its ports and
+ * its data when it is stopped and started again. Thread-safe.
  */
 public final class EmbeddedNode {
   private static final int PROBE_TIMEOUT_MS = 1_000;
@@ -75,8 +75,33 @@ public final class EmbeddedNode {
     return address;
   }
 
-  /** Returns the {@code host:port} of this node's ZooKeeper server. */
+  boolean isKraft() {
+    return config.zooCfg().isEmpty();
+  }
+
+  /**
+   * Returns the {@code host:port} of this node's controller listener.
+   *
+   * @throws IllegalStateException unless the cluster runs in KRaft mode
+   */
+  public String bootstrapControllers() {
+    if (!isKraft()) {
+      throw new IllegalStateException(
+          "This EmbeddedCastellan runs in ZooKeeper mode. Call kraft() on its builder");
+    }
+    return EmbeddedNodeConfig.HOST + ":" + config.clientPort();
+  }
+
+  /**
+   * Returns the {@code host:port} of this node's ZooKeeper server.
+   *
+   * @throws IllegalStateException if the cluster runs in KRaft mode
+   */
   public String zooKeeperConnect() {
+    if (isKraft()) {
+      throw new IllegalStateException(
+          "This EmbeddedCastellan runs in KRaft mode, without ZooKeeper. Remove kraft");
+    }
     return EmbeddedNodeConfig.HOST + ":" + config.clientPort();
   }
 

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The complete config of one embedded node, which stays the same across restarts.
  *
+ * @param clientPort the port of ZooKeeper, or in KRaft mode of the controller
+ * @param zooCfg empty in KRaft mode
  * @param zooKeeperProperties the config that ZooKeeper reads only from system properties
  * @param broker the broker's config; empty if the node runs only ZooKeeper
  * @param listeners maps each Kafka listener's name to its {@code host:port}, in config order

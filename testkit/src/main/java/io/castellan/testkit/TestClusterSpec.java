@@ -15,7 +15,6 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,10 +27,12 @@ import org.jspecify.annotations.Nullable;
  */
 record TestClusterSpec(
     int nodes,
+    boolean kraft,
     Map<String, String> zooKeeperOverrides,
     List<Map<String, String>> brokerOverrides,
     @Nullable Map<String, String> amqpOverrides) {
   private static final String JAAS_FILE = "java.security.auth.login.config";
+  private static final String PROTOCOL_MAP = "listener.security.protocol.map";
   private static final Pattern LISTENER = Pattern.compile("([^:/]+)://(.*):([0-9]{1,5})");
   private static final Set<String> WILDCARD_HOSTS = Set.of("", "0.0.0.0", "[::]");
 
@@ -49,26 +50,28 @@ record TestClusterSpec(
     for (int id = 1; id <= nodes; id++) {
       int fixedPort = fixedClientPort();
       clientPorts.add(fixedPort > 0 ? fixedPort : ports.take());
-      if (nodes > 1) {
+      if (nodes > 1 && !kraft) {
         members.put("server." + id, HOST + ":" + ports.take() + ":" + ports.take());
       }
     }
-    String zooKeeperConnect =
-        clientPorts.stream().map(port -> HOST + ":" + port).collect(Collectors.joining(","));
+    List<String> addresses = clientPorts.stream().map(port -> HOST + ":" + port).toList();
     List<EmbeddedNodeConfig> configs = new ArrayList<>();
     for (int id = 1; id <= nodes; id++) {
-      Path directory = root.resolve("node-" + id);
-      Path dataDir = Files.createDirectories(directory.resolve("zookeeper"));
-      Files.writeString(dataDir.resolve("myid"), Integer.toString(id));
-      Map<String, String> zooCfg = zooKeeperDefaults();
+      Path directory = Files.createDirectories(root.resolve("node-" + id));
+      Map<String, String> zooCfg = new HashMap<>();
       Map<String, String> properties = new HashMap<>();
-      properties.computeIfAbsent(JAAS_FILE, System::getProperty);
-      zooKeeperOverrides.forEach(
-          (key, value) ->
-              (ZOOKEEPER_PROPERTY.matcher(key).matches() ? properties : zooCfg).put(key, value));
-      zooCfg.putAll(members);
-      zooCfg.put("dataDir", dataDir.toString());
-      zooCfg.put("clientPort", clientPorts.get(id - 1).toString());
+      if (!kraft) {
+        Path dataDir = Files.createDirectories(directory.resolve("zookeeper"));
+        Files.writeString(dataDir.resolve("myid"), Integer.toString(id));
+        zooCfg.putAll(zooKeeperDefaults());
+        properties.computeIfAbsent(JAAS_FILE, System::getProperty);
+        zooKeeperOverrides.forEach(
+            (key, value) ->
+                (ZOOKEEPER_PROPERTY.matcher(key).matches() ? properties : zooCfg).put(key, value));
+        zooCfg.putAll(members);
+        zooCfg.put("dataDir", dataDir.toString());
+        zooCfg.put("clientPort", clientPorts.get(id - 1).toString());
+      }
 
       Map<String, String> broker = new HashMap<>();
       Map<String, String> listeners = new LinkedHashMap<>();
@@ -77,9 +80,13 @@ record TestClusterSpec(
         broker.putAll(brokerOverrides.get(id - 1));
         broker.put("broker.id", Integer.toString(id));
         broker.put("log.dirs", directory.resolve("kafka").toString());
-        broker.put("zookeeper.connect", zooKeeperConnect);
         String configured = broker.getOrDefault("listeners", "PLAINTEXT://" + HOST + ":0");
         broker.put("listeners", assignPorts(configured, ports, listeners));
+        if (kraft) {
+          addController(broker, id, addresses);
+        } else {
+          broker.put("zookeeper.connect", String.join(",", addresses));
+        }
       }
       EmbeddedAmqp amqp =
           amqpOverrides == null
@@ -90,6 +97,34 @@ record TestClusterSpec(
               id, directory, clientPorts.get(id - 1), zooCfg, properties, broker, listeners, amqp));
     }
     return configs;
+  }
+
+  /** Makes a broker's config that of a combined KRaft node, with a voter at each address. */
+  private static void addController(Map<String, String> broker, int id, List<String> addresses) {
+    StringJoiner voters = new StringJoiner(",");
+    for (int voter = 1; voter <= addresses.size(); voter++) {
+      voters.add(voter + "@" + addresses.get(voter - 1));
+    }
+    broker.put("process.roles", "broker,controller");
+    broker.put("controller.quorum.voters", voters.toString());
+    broker.put("controller.listener.names", "CONTROLLER");
+    broker.put("listeners", broker.get("listeners") + ",CONTROLLER://" + addresses.get(id - 1));
+    String protocol = "PLAINTEXT";
+    if (!broker.getOrDefault("authorizer.class.name", "").isBlank()) {
+      // The nodes get a principal of their own, so that a test can restrict anonymous clients.
+      protocol = "SASL_PLAINTEXT";
+      broker.put("sasl.mechanism.controller.protocol", "PLAIN");
+      broker.put("listener.name.controller.sasl.enabled.mechanisms", "PLAIN");
+      broker.put(
+          "listener.name.controller.plain.sasl.jaas.config",
+          "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"testkit\" password=\"testkit\" user_testkit=\"testkit\";");
+      broker.merge("super.users", "User:testkit", (given, added) -> given + ";" + added);
+    }
+    String protocols =
+        broker.getOrDefault(
+            PROTOCOL_MAP,
+            "PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL");
+    broker.put(PROTOCOL_MAP, protocols + ",CONTROLLER:" + protocol);
   }
 
   private int fixedClientPort() {
@@ -187,8 +222,13 @@ record TestClusterSpec(
     Map<String, String> defaults = coordinatorDefaults(nodes);
     defaults.put("controlled.shutdown.retry.backoff.ms", "100");
     defaults.put("replica.fetch.backoff.ms", "100");
-    defaults.put("zookeeper.session.timeout.ms", "6000");
-    defaults.put("zookeeper.connection.timeout.ms", "60000");
+    if (kraft) {
+      defaults.put("broker.session.timeout.ms", "6000");
+      defaults.put("broker.heartbeat.interval.ms", "500");
+    } else {
+      defaults.put("zookeeper.session.timeout.ms", "6000");
+      defaults.put("zookeeper.connection.timeout.ms", "60000");
+    }
     defaults.put("log.cleaner.dedupe.buffer.size", Integer.toString(4 << 20));
     return defaults;
   }

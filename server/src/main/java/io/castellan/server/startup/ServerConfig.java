@@ -167,7 +167,7 @@ public record ServerConfig(
   /**
    * Returns the warnings about the Kafka config keys, such as unknown keys and keys without effect.
    */
-  KeyReport kafkaReport() {
+  public KeyReport kafkaReport() {
     return kraft != null ? kraft.report() : Objects.requireNonNull(broker).report();
   }
 

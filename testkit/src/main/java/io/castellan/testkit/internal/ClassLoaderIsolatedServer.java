@@ -6,6 +6,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KeyReport;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -26,14 +27,14 @@ import org.slf4j.LoggerFactory;
 public final class ClassLoaderIsolatedServer implements ServerHandle {
   private static final Logger log = LoggerFactory.getLogger(ClassLoaderIsolatedServer.class);
 
-  private final ZooCfg zooKeeper;
-  private final @Nullable BrokerConfig broker;
+  private final ServerConfig config;
   private final List<String> amqpWarnings;
   private volatile @Nullable EmbeddedServer server;
 
   /**
    * Parses a node's config.
    *
+   * @param zooCfg empty for a KRaft node
    * @param zooKeeperProperties the keys that ZooKeeper reads only from system properties
    * @param broker the broker's config, or an empty map for no broker
    * @throws IllegalArgumentException if the config is invalid; the message names the key
@@ -43,12 +44,18 @@ public final class ClassLoaderIsolatedServer implements ServerHandle {
       Map<String, String> zooKeeperProperties,
       Map<String, String> broker) {
     try {
-      this.zooKeeper = ZooCfg.of(zooCfg, zooKeeperProperties);
-      this.broker = broker.isEmpty() ? null : BrokerConfig.of(broker);
-      this.amqpWarnings =
-          new ServerConfig(zooKeeper, this.broker, null, List.of())
-              .withBrokersAmqp(Map.of(), false)
-              .warnings();
+      if (zooCfg.isEmpty()) {
+        KraftConfig kraft = KraftConfig.of(broker);
+        this.config = new ServerConfig(null, kraft.broker(), kraft, List.of());
+      } else {
+        this.config =
+            new ServerConfig(
+                ZooCfg.of(zooCfg, zooKeeperProperties),
+                broker.isEmpty() ? null : BrokerConfig.of(broker),
+                null,
+                List.of());
+      }
+      this.amqpWarnings = config.withBrokersAmqp(Map.of(), false).warnings();
     } catch (ConfigException e) {
       throw new IllegalArgumentException(e.getMessage(), e);
     }
@@ -56,12 +63,14 @@ public final class ClassLoaderIsolatedServer implements ServerHandle {
 
   @Override
   public void start() throws Exception {
-    logUnknownKeys(zooKeeper.report());
-    if (broker != null) {
-      logUnknownKeys(broker.report());
+    if (config.zooKeeper() != null) {
+      logUnknownKeys(config.zooKeeper().report());
+    }
+    if (config.broker() != null) {
+      logUnknownKeys(config.kafkaReport());
     }
     amqpWarnings.forEach(line -> log.warn("{}", line));
-    server = EmbeddedServer.start(zooKeeper, broker);
+    server = EmbeddedServer.start(config);
   }
 
   private static void logUnknownKeys(KeyReport report) {

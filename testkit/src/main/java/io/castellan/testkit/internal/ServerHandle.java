@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * interface.
  */
 public interface ServerHandle {
-  /** Starts the node. A broker in a cluster blocks until ZooKeeper has a quorum. */
+  /** Starts the node. A broker in a cluster blocks until there is a quorum. */
   void start() throws Exception;
 
   /**
@@ -27,7 +27,7 @@ public interface ServerHandle {
   /**
    * Asks the controller to create a topic.
    *
-   * @return a future that completes when the topic is stored in ZooKeeper
+   * @return a future that completes when the topic is stored
    * @throws IllegalArgumentException if the topic is invalid or exists
    */
   Future<?> createTopic(
