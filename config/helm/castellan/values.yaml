@@ -1,4 +1,4 @@
-# 1 or 3. It is also the size of the ZooKeeper ensemble, and cannot be changed after the installation.
+# 1 or 3. It is also the size of the ZooKeeper ensemble or the KRaft quorum, and cannot be changed after the installation.
 replicaCount: 3
 
 image:
@@ -11,6 +11,10 @@ imagePullSecrets: []
 
 # Keys of server.properties, such as "num.partitions: 3". Put secrets in extraEnv instead, with a secretKeyRef.
 config: {}
+
+# Makes each pod a broker and a KRaft controller, without ZooKeeper. It cannot be changed after the installation.
+kraft:
+  enabled: false
 
 zookeeper:
   # Keys of zoo.cfg, such as "maxClientCnxns: 200".
@@ -66,13 +70,14 @@ external:
   # Annotations of each Service. "{host}" in a value is replaced by the pod's entry in hosts.
   annotations: {}
 
-# ZooKeeper has its own volume, because it stops if its disk is full.
+# ZooKeeper or the controller has its own volume, because it stops if its disk is full.
 persistence:
   enabled: true
   # The default is the cluster's default storage class.
   storageClass: ""
   size: 20Gi
   zookeeperSize: 2Gi
+  metadataSize: 4Gi
 
 # The heap is 40% of the memory limit.
 resources:

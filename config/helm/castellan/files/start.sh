@@ -8,6 +8,7 @@ readonly SECRETS=/etc/castellan
 readonly KEY_STORE=/run/castellan/keystore.pem
 readonly JAAS_FILE=/run/castellan/jaas.conf
 readonly NODE_USER=castellan-node
+readonly PLAIN_MODULE="org.apache.kafka.common.security.plain.PlainLoginModule required"
 
 fail() {
   echo "castellan: $1" >&2
@@ -75,15 +76,21 @@ node_password() {
 }
 
 configure_kafka_sasl() {
-  local module="org.apache.kafka.common.security.plain.PlainLoginModule required" password users listener
+  local password users listener
   password=$(node_password kafka)
-  export KAFKA_LISTENER_NAME_INTERNAL_PLAIN_SASL_JAAS_CONFIG="$module username=\"$NODE_USER\" password=\"$password\" user_$NODE_USER=\"$password\";"
+  export KAFKA_LISTENER_NAME_INTERNAL_PLAIN_SASL_JAAS_CONFIG="$PLAIN_MODULE username=\"$NODE_USER\" password=\"$password\" user_$NODE_USER=\"$password\";"
   [ -d "$SECRETS/kafka-users" ] || return 0
   users=$(user_options "$SECRETS/kafka-users" sasl.existingSecret)
   for listener in CLIENT ${EXTERNAL_ADDRESSES:+EXTERNAL}; do
-    export "KAFKA_LISTENER_NAME_${listener}_PLAIN_SASL_JAAS_CONFIG=$module$users;"
+    export "KAFKA_LISTENER_NAME_${listener}_PLAIN_SASL_JAAS_CONFIG=$PLAIN_MODULE$users;"
   done
   echo "KafkaServer { org.apache.kafka.common.security.scram.ScramLoginModule required; };" >>"$JAAS_FILE"
+}
+
+configure_controller_sasl() {
+  local password
+  password=$(node_password controller)
+  export KAFKA_LISTENER_NAME_CONTROLLER_PLAIN_SASL_JAAS_CONFIG="$PLAIN_MODULE username=\"$NODE_USER\" password=\"$password\" user_$NODE_USER=\"$password\";"
 }
 
 configure_zookeeper_sasl() {
@@ -104,7 +111,7 @@ if [ -d "$SECRETS/cluster" ]; then
   [ -s "$SECRETS/cluster/password" ] || fail "the Secret in clusterSecret has no password. Add the key \"password\" with a long random value"
   : >"$JAAS_FILE"
   configure_kafka_sasl
-  configure_zookeeper_sasl
+  if [ -n "${KAFKA_PROCESS_ROLES:-}" ]; then configure_controller_sasl; else configure_zookeeper_sasl; fi
   export CASTELLAN_OPTS="-Djava.security.auth.login.config=$JAAS_FILE ${CASTELLAN_OPTS:-}"
 fi
 exec castellan-entrypoint castellan run --from-env

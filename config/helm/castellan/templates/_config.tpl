@@ -5,12 +5,29 @@
 {{- $secured := include "castellan.secured" . -}}
 {{- $internal := printf "%s%s" (ternary "SASL_" "" (not (empty $secured))) (ternary "SSL" "PLAINTEXT" .Values.tls.enabled) -}}
 {{- $external := .Values.external.enabled -}}
-broker.id: $(POD_NAME)
+{{- $kraft := include "castellan.kraft" . -}}
 log.dirs: /var/lib/castellan/kafka
+{{- if $kraft }}
+{{- $voters := list }}
+{{- range $ordinal := until (int .Values.replicaCount) }}
+{{- $voters = append $voters (printf "%d@%s-%d.%s:9095" $ordinal (include "castellan.fullname" $) $ordinal (include "castellan.podDomain" $)) }}
+{{- end }}
+process.roles: broker,controller
+node.id: $(POD_NAME)
+metadata.log.dir: /var/lib/metadata/log
+controller.listener.names: CONTROLLER
+controller.quorum.voters: {{ join "," $voters }}
+{{- if $secured }}
+sasl.mechanism.controller.protocol: PLAIN
+listener.name.controller.sasl.enabled.mechanisms: PLAIN
+{{- end }}
+{{- else }}
+broker.id: $(POD_NAME)
 zookeeper.connect: localhost:2181
-listeners: CLIENT://:9092,INTERNAL://:9093{{ if $external }},EXTERNAL://:9094{{ end }}
+{{- end }}
+listeners: CLIENT://:9092,INTERNAL://:9093{{ if $external }},EXTERNAL://:9094{{ end }}{{ if $kraft }},CONTROLLER://:9095{{ end }}
 advertised.listeners: CLIENT://{{ $host }}:9092,INTERNAL://{{ $host }}:9093
-listener.security.protocol.map: CLIENT:{{ $client }},INTERNAL:{{ $internal }}{{ if $external }},EXTERNAL:{{ $client }}{{ end }}
+listener.security.protocol.map: CLIENT:{{ $client }},INTERNAL:{{ $internal }}{{ if $external }},EXTERNAL:{{ $client }}{{ end }}{{ if $kraft }},CONTROLLER:{{ $internal }}{{ end }}
 inter.broker.listener.name: INTERNAL
 {{- if $secured }}
 sasl.mechanism.inter.broker.protocol: PLAIN
@@ -30,7 +47,7 @@ listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
 {{- end }}
 {{- if .Values.acls.enabled }}
-authorizer.class.name: kafka.security.authorizer.AclAuthorizer
+authorizer.class.name: {{ if $kraft }}org.apache.kafka.metadata.authorizer.StandardAuthorizer{{ else }}kafka.security.authorizer.AclAuthorizer{{ end }}
 super.users: {{ prepend .Values.acls.superUsers "User:castellan-node" | join ";" | quote }}
 {{- end }}
 {{- end -}}
@@ -153,6 +170,7 @@ rabbitmq.conf: |
 {{- /* A replaced pod has a new address, so DNS results must not be cached for the JVM's default of 30 s. */}}
 - name: CASTELLAN_OPTS
   value: {{ printf "-Dsun.net.inetaddr.ttl=5 -Dsun.net.inetaddr.negative.ttl=1 %s" .Values.jvmOptions | trim | quote }}
+{{- if not (include "castellan.kraft" .) }}
 - name: ZOO_DATA_DIR
   value: /var/lib/zookeeper/data
 - name: ZOO_DATA_LOG_DIR
@@ -177,6 +195,7 @@ rabbitmq.conf: |
 {{- end }}
 - name: ZOO_CFG_EXTRA
   value: {{ join " " $entries | quote }}
+{{- end }}
 {{- $broker := include "castellan.defaultBrokerConfig" . | fromYaml }}
 {{- range $key, $value := .Values.config }}
 {{- $_ := set $broker $key (include "castellan.configValue" $value | replace "$" "$$") }}

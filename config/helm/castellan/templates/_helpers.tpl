@@ -42,9 +42,20 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ if or (include "castellan.secured" .) .Values.external.enabled }}true{{ end }}
 {{- end -}}
 
+{{/* "helm upgrade --reuse-values" from a chart without this value leaves it unset. */}}
+{{- define "castellan.kraft" -}}
+{{ if (.Values.kraft).enabled }}true{{ end }}
+{{- end -}}
+
+{{/* The name of the volume that holds the cluster's metadata. */}}
+{{- define "castellan.metadataVolume" -}}
+{{ if include "castellan.kraft" . }}metadata{{ else }}zookeeper{{ end }}
+{{- end -}}
+
 {{/* The ZooKeeper port that other pods can reach, or nothing. */}}
 {{- define "castellan.zookeeperPort" -}}
-{{- if not (include "castellan.secured" .) }}2181
+{{- if include "castellan.kraft" . }}
+{{- else if not (include "castellan.secured" .) }}2181
 {{- else if .Values.zookeeper.existingSecret }}{{ ternary 2281 2181 .Values.tls.enabled }}
 {{- end -}}
 {{- end -}}

@@ -21,6 +21,9 @@
 {{- if and .Values.acls.enabled (not .Values.acls.superUsers) -}}
 {{- fail "acls.enabled is true, but acls.superUsers is empty, so no client could create the first ACL. Add a principal such as User:admin" -}}
 {{- end -}}
+{{- if and (include "castellan.kraft" .) (or .Values.zookeeper.existingSecret .Values.zookeeper.config) -}}
+{{- fail "zookeeper.existingSecret or zookeeper.config is set, but with kraft.enabled there is no ZooKeeper. Remove it" -}}
+{{- end -}}
 {{- if and .Values.zookeeper.existingSecret (not $secured) -}}
 {{- fail "zookeeper.existingSecret is set, but the Kafka side is open. Also set sasl.enabled=true or tls.enabled=true" -}}
 {{- end -}}
@@ -57,7 +60,7 @@
 
 {{- $managed := include "castellan.managedBrokerConfig" . | fromYaml -}}
 {{- range $key, $value := .Values.config -}}
-{{- if or (hasKey $managed $key) (has $key (list "log.dir" "node.id" "process.roles" "ssl.client.auth")) -}}
+{{- if or (hasKey $managed $key) (has $key (list "log.dir" "broker.id" "node.id" "process.roles" "ssl.client.auth")) -}}
 {{- fail (printf "config sets %s, which the chart manages. Remove it, and use the tls, sasl, acls and external values" $key) -}}
 {{- end -}}
 {{- if regexMatch "(password|secret|secret\\.key|master\\.key|jaas\\.config|keystore\\.key)$" $key -}}
@@ -77,11 +80,16 @@
 {{- /* Two new, empty members would form a quorum and replace the data of the first. Its volumes outlive "helm uninstall". */ -}}
 {{- $name := include "castellan.fullname" . -}}
 {{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name -}}
-{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "zookeeper-%s-0" $name) -}}
+{{- $volume := include "castellan.metadataVolume" . -}}
+{{- $claim := lookup "v1" "PersistentVolumeClaim" .Release.Namespace (printf "%s-%s-0" $volume $name) -}}
+{{- $other := printf "%s-%s-0" (ternary "zookeeper" "metadata" (eq $volume "metadata")) $name -}}
+{{- if and (not $claim) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $other) -}}
+{{- fail (printf "kraft.enabled has changed, but the cluster's metadata is in the volume %s. Restore the value, or install under another name" $other) -}}
+{{- end -}}
 {{- range $labels := list (dig "spec" "selector" "matchLabels" dict $installed) (dig "metadata" "labels" dict $claim) -}}
 {{- $size := get $labels "castellan.io/ensemble-size" -}}
 {{- if and $size (ne $size (toString $replicas)) -}}
-{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose ZooKeeper's data. Set replicaCount=%s, or install under another name" $replicas $name $size $size) -}}
+{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose the cluster's metadata. Set replicaCount=%s, or install under another name" $replicas $name $size $size) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -43,7 +43,9 @@ spec:
     {{- with include "castellan.zookeeperPort" . }}
     - {name: tcp-zookeeper, port: {{ . }}, targetPort: zookeeper}
     {{- end }}
-    {{- if gt (int .Values.replicaCount) 1 }}
+    {{- if include "castellan.kraft" . }}
+    - {name: tcp-controller, port: 9095, targetPort: controller}
+    {{- else if gt (int .Values.replicaCount) 1 }}
     - {name: tcp-quorum, port: 2888, targetPort: quorum}
     - {name: tcp-election, port: 3888, targetPort: election}
     {{- end }}

@@ -2,6 +2,7 @@
 {{- $name := include "castellan.fullname" . -}}
 {{- $secured := include "castellan.secured" . -}}
 {{- $startScript := include "castellan.needsStartScript" . -}}
+{{- $metadata := include "castellan.metadataVolume" . -}}
 {{- $secrets := dict -}}
 {{- if $secured }}{{ $_ := set $secrets "cluster" (include "castellan.clusterSecret" .) }}{{ end -}}
 {{- with .Values.tls.existingSecret }}{{ $_ := set $secrets "tls" . }}{{ end -}}
@@ -88,7 +89,9 @@ spec:
             {{- with include "castellan.zookeeperPort" . }}
             - {name: zookeeper, containerPort: {{ . }}}
             {{- end }}
-            {{- if gt (int .Values.replicaCount) 1 }}
+            {{- if include "castellan.kraft" . }}
+            - {name: controller, containerPort: 9095}
+            {{- else if gt (int .Values.replicaCount) 1 }}
             - {name: quorum, containerPort: 2888}
             - {name: election, containerPort: 3888}
             {{- end }}
@@ -116,7 +119,7 @@ spec:
             {{- toYaml .Values.securityContext | nindent 12 }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/castellan}
-            - {name: zookeeper, mountPath: /var/lib/zookeeper}
+            - {name: {{ $metadata }}, mountPath: /var/lib/{{ $metadata }}}
             - {name: tmp, mountPath: /tmp}
             {{- if $startScript }}
             - {name: chart, mountPath: /etc/castellan/chart, readOnly: true}
@@ -139,7 +142,7 @@ spec:
         {{- if not .Values.persistence.enabled }}
         - name: data
           emptyDir: {}
-        - name: zookeeper
+        - name: {{ $metadata }}
           emptyDir: {}
         {{- end }}
         {{- if $startScript }}
@@ -166,7 +169,7 @@ spec:
         {{- end }}
   {{- if .Values.persistence.enabled }}
   volumeClaimTemplates:
-    {{- range $volume, $size := dict "data" .Values.persistence.size "zookeeper" .Values.persistence.zookeeperSize }}
+    {{- range $volume, $size := dict "data" .Values.persistence.size $metadata (get .Values.persistence (print $metadata "Size")) }}
     - metadata:
         name: {{ $volume }}
       spec:

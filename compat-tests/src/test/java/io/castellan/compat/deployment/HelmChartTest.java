@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -32,13 +33,21 @@ class HelmChartTest {
   private static final String AMQP =
       "amqp: {enabled: true, existingSecret: user, config: {consumer_timeout: 7200000}}\n";
 
+  private static final String KRAFT = "kraft: {enabled: true}\n";
+
   @BeforeEach
   void requireHelm() {
     RenderedHelmChart.assumeHelmIsInstalled();
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"{}", "replicaCount: 1", SECURED + AMQP + "external: {enabled: true}"})
+  @ValueSource(
+      strings = {
+        "{}",
+        "replicaCount: 1",
+        SECURED + AMQP + "external: {enabled: true}",
+        SECURED + KRAFT
+      })
   void passesStrictLint(String values) {
     ExternalCommand.of(
             "helm", "lint", "--strict", RenderedHelmChart.DIRECTORY.toString(), "--values", "-")
@@ -93,6 +102,29 @@ class HelmChartTest {
 
     assertEquals(0, result.exitCode(), result.toString());
     assertFalse(result.toString().contains("unknown"), result.toString());
+  }
+
+  @Test
+  void kraftPodIsAVoterWithItsOwnMetadataVolumeAndNoZooKeeper(@TempDir Path home) {
+    RenderedHelmChart chart = RenderedHelmChart.of(KRAFT);
+
+    String output =
+        ExternalCommand.of("env")
+            .with(
+                chart.environment("castellan-2", "192.0.2.1").entrySet().stream()
+                    .map(Object::toString)
+                    .toList())
+            .with(
+                "KAFKA_LOG_DIRS=" + home.resolve("kafka"),
+                "KAFKA_METADATA_LOG_DIR=" + home.resolve("metadata"))
+            .with(BinScriptsFixture.create(home).command("castellan", "check", "--from-env"))
+            .output();
+
+    assertTrue(output.contains("node.id=2"), output);
+    assertFalse(output.contains("unknown") || output.contains("no effect"), output);
+    String manifests = RenderedHelmChart.template(KRAFT).output();
+    assertTrue(manifests.contains("{name: metadata, mountPath: /var/lib/metadata}"), manifests);
+    assertFalse(manifests.toLowerCase(Locale.ROOT).contains("zoo"), manifests);
   }
 
   @Test
