@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Formats or shows the directories of a KRaft-style server.properties, with the options and exit codes of Apache Kafka's script.
+# Formats or shows the directories of a KRaft node, with the options and exit codes of Apache Kafka's script.
 # Environment: KAFKA_OPTS is not read, because its agents and ports belong to the server. JAVA_HOME selects the JDK.
 set -u
 # shellcheck source=/dev/null

@@ -36,7 +36,8 @@ final class SampleDataPaths {
       paths(file, key).stream().filter(SampleDataPaths::isSample).forEach(relative::add);
     }
     // A config with names of its own, such as Apache's data/kafka-logs, is no copy of a sample.
-    if (relative.stream().noneMatch(path -> path.matches("data/(kafka|zookeeper)[-_]?\\d*/?"))) {
+    if (relative.stream()
+        .noneMatch(path -> path.matches("data/(kafka|zookeeper)[-_]?(\\d*|kraft)/?"))) {
       return;
     }
     Path beside = workingDir.resolve(location).resolveSibling("").normalize();
