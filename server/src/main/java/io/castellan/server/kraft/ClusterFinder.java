@@ -89,12 +89,16 @@ final class ClusterFinder implements AutoCloseable {
     if (isVoter) {
       listen(transport, security);
     }
+    log.info(
+        "Asking the controllers for their cluster, because this node is new controllers={}",
+        others.values());
     long loggedNanos = System.nanoTime();
     for (int pauseMs = MIN_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
       Map<Integer, ControllerAnswer> answers = ask(probes);
       try {
         ControllerAnswer cluster = choice.decide(answers);
         if (cluster != null) {
+          log.info("Found the cluster: a controller {}", cluster);
           return cluster;
         }
       } catch (ConfigException e) {

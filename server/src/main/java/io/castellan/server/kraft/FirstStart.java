@@ -54,6 +54,9 @@ public final class FirstStart {
 
   private List<QuorumVoter> dynamicVoters() {
     if (!isFormatted(node.metadataDir())) {
+      if (!node.initialControllers().isEmpty()) {
+        return List.copyOf(node.initialControllers().keySet());
+      }
       return node.isAlone() ? List.of(node.self()) : List.of();
     }
     Path snapshot = BootstrapRecords.snapshot(node.metadataDir());
@@ -74,7 +77,7 @@ public final class FirstStart {
   public boolean asksControllers() {
     return isNew
         && (voters.isEmpty()
-            ? !node.isAlone()
+            ? !node.bootstrapServers().isEmpty()
             : !QuorumVoter.ids(voters).equals(List.of(node.nodeId())));
   }
 
@@ -122,13 +125,11 @@ public final class FirstStart {
       log.info(
           "Formatting an empty directory for KRaft directory={} cluster={}", directory, clusterId);
       if (node.isController() && directory.equals(node.metadataDir())) {
-        boolean standalone = node.voters().isEmpty() && !voters.isEmpty();
+        SnapshotFile.Header quorum = firstQuorum(id);
+        Voter self = quorum.voters().get(node.nodeId());
+        id = self == null ? id : self.key().directoryId();
         DirectoryFormatter.writeBootstrap(
-            directory,
-            BootstrapRecords.of(MetadataVersion.LATEST, Map.of(), scramUsers()),
-            standalone
-                ? StorageFormatter.dynamicQuorum(node, Map.of(node.self(), id))
-                : SnapshotFile.Header.STATIC);
+            directory, BootstrapRecords.of(MetadataVersion.LATEST, Map.of(), scramUsers()), quorum);
       }
       DirectoryFormatter.writeMeta(
           directory, KraftMetaProperties.ofRaft(node.nodeId(), clusterId, id));
@@ -139,6 +140,15 @@ public final class FirstStart {
         DirectoryFormatter.writeMeta(directory, metaOf(directory).withDirectoryId(id));
       }
     }
+  }
+
+  private SnapshotFile.Header firstQuorum(Uuid directoryId) {
+    if (!node.voters().isEmpty() || voters.isEmpty()) {
+      return SnapshotFile.Header.STATIC;
+    }
+    Map<QuorumVoter, Uuid> initial = node.initialControllers();
+    return StorageFormatter.dynamicQuorum(
+        node, initial.isEmpty() ? Map.of(node.self(), directoryId) : initial);
   }
 
   /** Replaces what {@code kafka-storage.sh} has written with its equivalent for the ensemble. */

@@ -22,8 +22,6 @@ import io.castellan.server.kraft.StorageToolOptions.Option;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -130,7 +128,6 @@ final class StorageFormatter {
             members.add(
                 new Voter(
                     new ReplicaKey(voter.id(), id), Map.of(listener, voter.address()), 0, level)));
-    members.sort(Comparator.comparingInt(Voter::id));
     return new SnapshotFile.Header(0, level, new VoterSet(members));
   }
 
@@ -139,7 +136,8 @@ final class StorageFormatter {
       List<Path> unformatted,
       PrintStream out,
       PrintStream err) {
-    List<QuorumVoter> voters = node.voters().isEmpty() ? sortedVoters() : node.voters();
+    List<QuorumVoter> voters =
+        node.voters().isEmpty() ? List.copyOf(initial.keySet()) : node.voters();
     if (node.isController() && !QuorumVoter.ids(voters).contains(node.nodeId())) {
       throw new ConfigException(
           "A controller cannot join a running quorum of the embedded ensemble. Name it in controller.quorum.voters or --initial-controllers, or use --standalone.");
@@ -158,10 +156,6 @@ final class StorageFormatter {
       announce(directory, node.isController() && node.voters().isEmpty(), out);
       DirectoryFormatter.writeMeta(directory, meta);
     }
-  }
-
-  private List<QuorumVoter> sortedVoters() {
-    return initial.keySet().stream().sorted(Comparator.comparingInt(QuorumVoter::id)).toList();
   }
 
   private void announce(Path directory, boolean isDynamicVoter, PrintStream out) {
@@ -213,7 +207,8 @@ final class StorageFormatter {
           "Because controller.quorum.voters is not set on this controller, you must specify one of the following: --standalone, --initial-controllers, or --no-initial-controllers.");
     }
     String list = options.optional(Option.INITIAL_CONTROLLERS);
-    Map<QuorumVoter, Uuid> voters = list == null ? Map.of() : parseControllers(list);
+    Map<QuorumVoter, Uuid> voters =
+        list == null ? Map.of() : QuorumVoter.parseWithDirectories("--initial-controllers", list);
     if (options.has(Option.STANDALONE)) {
       if (!node.isController()) {
         throw new ConfigException("You can only use --standalone on a controller.");
@@ -221,28 +216,11 @@ final class StorageFormatter {
       voters = Map.of(node.self(), UuidGenerator.next());
     }
     // Apache Kafka 3.9 accepts both, so scripts give both. The static voters then apply.
-    List<Integer> ids = voters.keySet().stream().map(QuorumVoter::id).sorted().toList();
+    List<Integer> ids = voters.keySet().stream().map(QuorumVoter::id).toList();
     if (!ids.isEmpty() && !node.voters().isEmpty() && !ids.equals(QuorumVoter.ids(node.voters()))) {
       throw new ConfigException(
           "controller.quorum.voters lists other controllers than --standalone or --initial-controllers. Remove the key or the option.");
     }
-    return voters;
-  }
-
-  /** Parses {@code id@host:port:directoryId,…}. */
-  private static Map<QuorumVoter, Uuid> parseControllers(String text) {
-    String option = "--initial-controllers";
-    List<String> addresses = new ArrayList<>();
-    Map<QuorumVoter, Uuid> voters = new HashMap<>();
-    for (String entry : text.split(",", -1)) {
-      String address = entry.trim().replaceFirst("(:\\d+):[\\w-]{22}$", "$1");
-      String id = entry.trim().substring(address.length());
-      addresses.add(address);
-      voters.put(
-          QuorumVoter.parseList(option, List.of(address)).get(0),
-          id.isEmpty() ? Uuid.ZERO : Uuid.parse(id.substring(1)));
-    }
-    var unused = QuorumVoter.parseList(option, addresses); // Rejects duplicates.
     return voters;
   }
 }

@@ -78,6 +78,7 @@ final class BrokerEnvVarTranslator {
   private static final Pattern SELECTING =
       Pattern.compile("KAFKA_(CREATE_TOPICS|ENABLE_KRAFT|CLIENT_(USERS|PASSWORDS)|SSL_.+|TLS_.+)");
 
+  private static final String INITIAL_CONTROLLERS = "castellan.initial.controllers";
   private static final Pattern INITIAL_CONTROLLERS_OPTION =
       Pattern.compile("--initial-controllers[=\\s]+(\\S+)");
 
@@ -236,12 +237,12 @@ final class BrokerEnvVarTranslator {
 
   private void addInitialControllers(String variable, @Nullable String controllers) {
     if (controllers != null) {
-      // Strip the directory id from each voter entry, because controller.quorum.voters does not
-      // take directory ids.
-      config.derive(
-          "controller.quorum.voters",
-          controllers.replaceAll(":[\\w-]{22}(?=\\s*(,|$))", ""),
-          variable);
+      // Both keys are set, because the embedded ensemble has only static voters.
+      String voters = controllers.replaceAll(":[\\w-]{22}(?=\\s*(,|$))", "");
+      if (!config.has("controller.quorum.voters") && !voters.equals(controllers)) {
+        config.derive(INITIAL_CONTROLLERS, controllers, variable);
+      }
+      config.derive("controller.quorum.voters", voters, variable);
     }
   }
 
@@ -255,7 +256,9 @@ final class BrokerEnvVarTranslator {
     Matcher initial = INITIAL_CONTROLLERS_OPTION.matcher(options);
     if (initial.matches()) {
       addInitialControllers(name, initial.group(1));
-    } else if (!options.matches("(--standalone|--no-initial-controllers)?")) {
+    } else if (options.equals("--standalone")) {
+      config.derive(INITIAL_CONTROLLERS, "standalone", name);
+    } else if (!options.matches("(--no-initial-controllers)?")) {
       // The error omits the variable's value, because an --add-scram option would contain a
       // password.
       throw new ConfigException(

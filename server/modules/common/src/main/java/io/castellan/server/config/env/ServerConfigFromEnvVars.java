@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * The config keys translated from the environment variables, before validation.
  *
  * @param zooKeeper the zoo.cfg keys, or null if the variables configure no ZooKeeper server. Also
- *     null for a KRaft node, whose embedded ZooKeeper is configured from server.properties keys
+ *     null for a KRaft node
  * @param myId the id of the ZooKeeper server
  * @param broker the server.properties keys, or null if no broker runs
  * @param logLevel the root log level, or null to keep the default

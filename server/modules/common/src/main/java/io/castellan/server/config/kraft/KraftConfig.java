@@ -100,7 +100,7 @@ public record KraftConfig(
     KraftDataDirectoryContents directories = KraftDataDirectoryContents.inspect(node);
     String clusterId = clusterId(settings, environment, directories);
     return usesRaft(settings, directories)
-        ? ofRaft(settings, node, directories, clusterId)
+        ? ofRaft(settings, node.forRaft(), directories, clusterId)
         : ofEnsemble(settings, node, directories, clusterId);
   }
 
@@ -120,7 +120,11 @@ public record KraftConfig(
 
   /** Returns the config with which an empty node joins controllers that run the ensemble. */
   public KraftConfig joiningEnsemble() {
-    return ofEnsemble(settings, node, KraftDataDirectoryContents.inspect(node), clusterId);
+    return ofEnsemble(
+        settings,
+        KraftProperties.of(settings),
+        KraftDataDirectoryContents.inspect(node),
+        clusterId);
   }
 
   private static KraftConfig ofRaft(
@@ -142,7 +146,10 @@ public record KraftConfig(
             node.isBroker() ? raft : null,
             translator.report(raft),
             raft);
-    if (node.voters().isEmpty() && node.bootstrapServers().isEmpty() && !directories.isRaft()) {
+    if (node.voters().isEmpty()
+        && node.bootstrapServers().isEmpty()
+        && !directories.isRaft()
+        && !node.isStandalone()) {
       throw new ConfigException(
           "Neither %s nor %s is set. List the controllers in one of them, or run kafka-storage.sh format with --standalone"
               .formatted(KraftProperties.VOTERS, KraftProperties.BOOTSTRAP_SERVERS));
@@ -299,15 +306,13 @@ public record KraftConfig(
 
   /**
    * Returns whether this node is the only controller in the quorum, in which case it has no other
-   * controller to connect to. With dynamic voters this goes by the config, not by the log.
+   * controller to connect to. Dynamic voters are not in the config, so with them this only means
+   * that the config lists no more than one controller.
    */
   public boolean isOnlyController() {
-    if (raft != null && voters.isEmpty()) {
-      return node.isController()
-          && node.bootstrapServers().size() <= 1
-          && (directories.hasMetadataLog() || node.isAlone());
-    }
-    return node.isController() && voters.size() == 1;
+    boolean dynamic = raft != null && voters.isEmpty();
+    return node.isController()
+        && (dynamic ? node.bootstrapServers().size() <= 1 : voters.size() == 1);
   }
 
   /** Returns the addresses of the controllers. */

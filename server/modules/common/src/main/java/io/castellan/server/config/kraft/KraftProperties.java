@@ -1,5 +1,6 @@
 package io.castellan.server.config.kraft;
 
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ControllerListenerSettings;
 import io.castellan.server.config.Endpoint;
@@ -13,6 +14,7 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 
@@ -33,6 +35,8 @@ public record KraftProperties(
     ControllerListenerSettings listeners,
     List<Path> directories) {
   static final String VOTERS = "controller.quorum.voters";
+  static final String INITIAL_CONTROLLERS = "castellan.initial.controllers";
+  private static final String STANDALONE = "standalone";
   static final String BOOTSTRAP_SERVERS = "controller.quorum.bootstrap.servers";
 
   /**
@@ -139,7 +143,7 @@ public record KraftProperties(
   public boolean isAlone() {
     return isController
         && (voters.isEmpty()
-            ? bootstrapServers.isEmpty() || isOwnBootstrapServer()
+            ? bootstrapServers.isEmpty() || isStandalone() || isOwnBootstrapServer()
             : voters.size() == 1);
   }
 
@@ -177,6 +181,47 @@ public record KraftProperties(
     } catch (IOException unknown) {
       return false;
     }
+  }
+
+  /** Returns whether the config asks for what {@code format --standalone} does. */
+  boolean isStandalone() {
+    return STANDALONE.equals(listeners.config().getString(INITIAL_CONTROLLERS));
+  }
+
+  /**
+   * Returns the voters and directory ids that {@code castellan.initial.controllers} lists, if any.
+   *
+   * @throws ConfigException if the list is malformed
+   */
+  public Map<QuorumVoter, Uuid> initialControllers() {
+    String text = listeners.config().getString(INITIAL_CONTROLLERS);
+    if (text == null || isStandalone()) {
+      return Map.of();
+    }
+    Map<QuorumVoter, Uuid> initial = QuorumVoter.parseWithDirectories(INITIAL_CONTROLLERS, text);
+    if (initial.containsValue(Uuid.ZERO)) {
+      throw new ConfigException(
+          INITIAL_CONTROLLERS
+              + " needs a directory id for each controller, as in 1@host1:9093:JEXY6aqzQY-32P5TStzaFg");
+    }
+    return initial;
+  }
+
+  /**
+   * Returns the keys as a KRaft node applies them. Initial controllers make the voters dynamic, and
+   * {@code controller.quorum.voters} then only says where the quorum is.
+   */
+  KraftProperties forRaft() {
+    List<QuorumVoter> initial = List.copyOf(initialControllers().keySet());
+    if (initial.isEmpty()) {
+      return this;
+    }
+    List<HostPort> servers =
+        bootstrapServers.isEmpty()
+            ? (voters.isEmpty() ? initial : voters).stream().map(QuorumVoter::address).toList()
+            : bootstrapServers;
+    return new KraftProperties(
+        nodeId, isBroker, isController, List.of(), servers, listeners, directories);
   }
 
   static boolean isWildcard(Endpoint endpoint) {

@@ -1,7 +1,10 @@
 package io.castellan.server.config.kraft;
 
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -37,6 +40,28 @@ public record QuorumVoter(int id, HostPort address) {
       byId.put(voter.id, voter);
     }
     return List.copyOf(byId.values());
+  }
+
+  /**
+   * Parses {@code id@host:port:directoryId,…}, and returns each voter with its directory id, in the
+   * order of the node ids. A directory id that is left out is zero.
+   *
+   * @throws ConfigException as {@link #parseList} does
+   */
+  public static Map<QuorumVoter, Uuid> parseWithDirectories(String key, String text) {
+    List<String> addresses = new ArrayList<>();
+    Map<Integer, Uuid> directories = new TreeMap<>();
+    for (String entry : text.split(",", -1)) {
+      String address = entry.trim().replaceFirst("(:\\d+):[\\w-]{22}$", "$1");
+      String id = entry.trim().substring(address.length());
+      addresses.add(address);
+      directories.put(
+          parse(key, address).id, id.isEmpty() ? Uuid.ZERO : Uuid.parse(id.substring(1)));
+    }
+    Map<QuorumVoter, Uuid> voters = new LinkedHashMap<>();
+    parseList(key, addresses)
+        .forEach(voter -> voters.put(voter, directories.getOrDefault(voter.id, Uuid.ZERO)));
+    return voters;
   }
 
   private static QuorumVoter parse(String key, String text) {

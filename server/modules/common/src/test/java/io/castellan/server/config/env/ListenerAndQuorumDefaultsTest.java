@@ -34,7 +34,7 @@ class ListenerAndQuorumDefaultsTest {
     String start = "KAFKA_PROCESS_ROLES=controller\nSTORAGE_FORMAT_ARGS=";
 
     assertHas(
-        "controller.quorum.voters=1@a:9093",
+        "controller.quorum.voters=1@a:9093\ncastellan.initial.controllers=1@a:9093:bcdefghijklmnopqrstuvw",
         container.broker(start + "--initial-controllers 1@a:9093:bcdefghijklmnopqrstuvw"));
     String error = container.error(start + "--add-scram SCRAM-SHA-256=[name=a,password=hunter2]");
     assertFalse(error.contains("hunter2"), error);

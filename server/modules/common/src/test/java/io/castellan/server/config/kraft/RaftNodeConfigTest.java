@@ -83,6 +83,16 @@ class RaftNodeConfigTest {
   }
 
   @Test
+  void initialControllersMakeTheVotersDynamicExceptOnTheEnsemble() throws IOException {
+    entries.put("castellan.initial.controllers", "1@host1:9093:" + ID);
+    assertEquals(Map.of(), kraft().staticVoters());
+    assertEquals(List.of(new HostPort("host1", 9093)), kraft().bootstrapServers());
+
+    write("a/meta.properties", META.replace("version=1", "version=castellan-1"));
+    assertEquals("[1@host1:9093]", KraftConfig.of(entries).voters().toString());
+  }
+
+  @Test
   void everyKraftKeyChangesTheSettingsAndIsNotReported() {
     List<Record> defaults = tunables();
     for (ConfigKey key : ConfigTable.broker().keys()) {
