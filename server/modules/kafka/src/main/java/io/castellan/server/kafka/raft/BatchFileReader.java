@@ -1,9 +1,7 @@
 package io.castellan.server.kafka.raft;
 
-import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.raft.core.RaftBatch;
 import io.castellan.server.storage.PositionalFileReader;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -38,16 +36,36 @@ final class BatchFileReader implements AutoCloseable {
    * Returns the next batch, or null at the end of the file.
    *
    * @throws InvalidRecordException if the batch is incomplete or fails its checksum
-   * @throws DecodeException if the batch is intact but cannot be understood
    */
-  @Nullable RaftBatch next() throws InvalidRecordException {
+  @Nullable RecordBatch next() throws InvalidRecordException {
     if (position == size) {
       return null;
     }
     RecordBatch batch = batchAt(position);
-    RaftBatch decoded = RaftBatch.decode(batch);
     position += batch.sizeInBytes();
-    return decoded;
+    return batch;
+  }
+
+  /**
+   * Returns whether an intact batch follows the invalid one, which a torn write rules out.
+   *
+   * @param offset the offset at which the invalid batch should start
+   */
+  boolean hasLaterBatch(long offset) {
+    for (long at = position + 1; at + RecordBatch.HEADER_SIZE <= size; at++) {
+      try {
+        RecordBatch header = load(at, RecordBatch.HEADER_SIZE);
+        if (header.magic() == RecordBatch.MAGIC
+            && header.baseOffset() >= offset
+            && header.baseOffset() - offset <= at - position) {
+          batchAt(at);
+          return true;
+        }
+      } catch (InvalidRecordException e) {
+        // It only looked like a batch.
+      }
+    }
+    return false;
   }
 
   private RecordBatch batchAt(long at) throws InvalidRecordException {

@@ -27,7 +27,7 @@ public interface RaftClient {
   /** Declares {@code kafka.server:type=raft-metrics}. Thread-safe. */
   void declareMetrics(MetricRegistry metrics);
 
-  /** Joins the quorum and starts to feed the listener. Nothing is written before. Thread-safe. */
+  /** Joins the quorum and starts to feed the listener. Thread-safe. */
   void start(RaftListener listener);
 
   /**

@@ -22,4 +22,10 @@ public record RaftConfig(
     long retentionBytes,
     long retentionMs,
     long snapshotBytes,
-    long snapshotIntervalMs) {}
+    long snapshotIntervalMs) {
+
+  /** Returns the directory of the log and its snapshots. */
+  public Path directory() {
+    return logDir.resolve(SnapshotFile.DIRECTORY);
+  }
+}

@@ -1,7 +1,10 @@
 package io.castellan.server.kafka.raft;
 
+import io.castellan.kafka.protocol.record.RaftControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.raft.core.Control;
+import io.castellan.kafka.protocol.record.SnapshotFooterRecord;
+import io.castellan.kafka.protocol.record.SnapshotHeaderRecord;
+import io.castellan.server.kafka.raft.core.Membership;
 import io.castellan.server.kafka.raft.core.OffsetAndEpoch;
 import io.castellan.server.kafka.raft.core.RaftBatch;
 import io.castellan.server.kafka.raft.core.VoterSet;
@@ -71,14 +74,9 @@ public final class SnapshotFile {
     DurableFileOps.delete(unfinished);
     try (AppendOnlyFile out = AppendOnlyFile.create(unfinished)) {
       long nowMs = System.currentTimeMillis();
-      List<Control> controls = new ArrayList<>();
-      controls.add(new Control.SnapshotHeader(header.lastTimestampMs()));
-      if (header.kraftVersion() > 0) {
-        controls.add(new Control.KraftVersion(header.kraftVersion()));
-      }
-      if (header.voters().size() > 0) {
-        controls.add(new Control.Voters(header.voters()));
-      }
+      List<RaftControlRecord> controls = new ArrayList<>();
+      controls.add(new SnapshotHeaderRecord((short) 0, header.lastTimestampMs()));
+      controls.addAll(new Membership(header.kraftVersion(), header.voters()).toRecords());
       long offset = append(out, RaftBatch.ofControls(0, epoch, nowMs, controls));
       List<byte[]> batch = new ArrayList<>();
       int bytes = RecordBatch.HEADER_SIZE;
@@ -95,7 +93,8 @@ public final class SnapshotFile {
         offset = append(out, RaftBatch.ofValues(offset, epoch, nowMs, batch));
       }
       append(
-          out, RaftBatch.ofControls(offset, epoch, nowMs, List.of(new Control.SnapshotFooter())));
+          out,
+          RaftBatch.ofControls(offset, epoch, nowMs, List.of(new SnapshotFooterRecord((short) 0))));
       out.fsync(true);
     } catch (RuntimeException e) {
       DurableFileOps.delete(unfinished);

@@ -2,9 +2,12 @@ package io.castellan.server.kafka.raft;
 
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.kafka.raft.core.Control;
+import io.castellan.kafka.protocol.record.RaftControlRecord;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.SnapshotFooterRecord;
+import io.castellan.kafka.protocol.record.SnapshotHeaderRecord;
+import io.castellan.server.kafka.raft.core.Membership;
 import io.castellan.server.kafka.raft.core.RaftBatch;
-import io.castellan.server.kafka.raft.core.VoterSet;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -20,8 +23,7 @@ public final class SnapshotReader implements Iterator<byte[]>, AutoCloseable {
   private final BatchFileReader batches;
   private Iterator<byte[]> values = Collections.emptyIterator();
   private long lastTimestampMs;
-  private int kraftVersion;
-  private VoterSet voters = VoterSet.EMPTY;
+  private Membership membership = Membership.STATIC;
   private long nextOffset;
   private boolean finished;
 
@@ -43,7 +45,16 @@ public final class SnapshotReader implements Iterator<byte[]>, AutoCloseable {
   }
 
   public SnapshotFile.Header header() {
-    return new SnapshotFile.Header(lastTimestampMs, kraftVersion, voters);
+    return new SnapshotFile.Header(lastTimestampMs, membership.kraftVersion(), membership.voters());
+  }
+
+  Membership membership() {
+    return membership;
+  }
+
+  /** Verifies the rest of the file. */
+  void skipToEnd() {
+    forEachRemaining(value -> {});
   }
 
   @Override
@@ -64,7 +75,8 @@ public final class SnapshotReader implements Iterator<byte[]>, AutoCloseable {
     while (!values.hasNext() && !finished) {
       RaftBatch batch;
       try {
-        batch = batches.next();
+        RecordBatch stored = batches.next();
+        batch = stored == null ? null : RaftBatch.decode(stored);
       } catch (InvalidRecordException | DecodeException e) {
         throw damaged(String.valueOf(e.getMessage()));
       }
@@ -75,24 +87,24 @@ public final class SnapshotReader implements Iterator<byte[]>, AutoCloseable {
         throw damaged("expected offset " + nextOffset + " but found " + batch.baseOffset());
       }
       if (nextOffset == 0
-          && batch.controls().stream().noneMatch(Control.SnapshotHeader.class::isInstance)) {
+          && batch.controls().stream().noneMatch(SnapshotHeaderRecord.class::isInstance)) {
         throw damaged("the file does not start with a snapshot's header");
       }
       nextOffset = batch.endOffset();
       values = batch.values().iterator();
-      batch.controls().forEach(this::apply);
+      try {
+        batch.controls().forEach(this::apply);
+      } catch (DecodeException e) {
+        throw damaged(String.valueOf(e.getMessage()));
+      }
     }
   }
 
-  private void apply(Control control) {
-    if (control instanceof Control.SnapshotHeader header) {
-      lastTimestampMs = header.lastTimestampMs();
-    } else if (control instanceof Control.KraftVersion version) {
-      kraftVersion = version.version();
-    } else if (control instanceof Control.Voters set) {
-      voters = set.voters();
-    } else if (control instanceof Control.SnapshotFooter) {
-      finished = true;
+  private void apply(RaftControlRecord control) {
+    membership = membership.apply(control);
+    finished |= control instanceof SnapshotFooterRecord;
+    if (control instanceof SnapshotHeaderRecord header) {
+      lastTimestampMs = header.lastContainedLogTimestamp();
     }
   }
 

@@ -32,4 +32,20 @@ public record QuorumConfig(
     int electionBackoffMaxMs,
     int fetchTimeoutMs,
     int requestTimeoutMs,
-    int retryBackoffMs) {}
+    int retryBackoffMs) {
+
+  /** Returns whether this node is a controller, which is or may become a voter. */
+  public boolean isController() {
+    return !endpoints.isEmpty();
+  }
+
+  /** Returns how long a leader may hold this node's fetch while it has no records. */
+  public int fetchWaitMs() {
+    return Math.min(500, fetchTimeoutMs / 4);
+  }
+
+  /** Returns this node as a dynamic voter. */
+  Voter asVoter() {
+    return new Voter(self, endpoints, 0, Membership.MAX_KRAFT_VERSION);
+  }
+}

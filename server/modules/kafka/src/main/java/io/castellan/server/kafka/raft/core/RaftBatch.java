@@ -2,6 +2,7 @@ package io.castellan.server.kafka.raft.core;
 
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.RaftControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordReader;
@@ -18,7 +19,11 @@ import java.util.List;
  * @param timestampMs when the leader appended it
  */
 public record RaftBatch(
-    long baseOffset, int epoch, long timestampMs, List<byte[]> values, List<Control> controls) {
+    long baseOffset,
+    int epoch,
+    long timestampMs,
+    List<byte[]> values,
+    List<RaftControlRecord> controls) {
   private static final int MAX_RECORD_BYTES = 64 << 20;
 
   /** The most bytes that a record takes besides its value. */
@@ -31,7 +36,7 @@ public record RaftBatch(
 
   /** Returns a control batch. */
   public static RaftBatch ofControls(
-      long offset, int epoch, long timestampMs, List<Control> controls) {
+      long offset, int epoch, long timestampMs, List<RaftControlRecord> controls) {
     return new RaftBatch(offset, epoch, timestampMs, List.of(), controls);
   }
 
@@ -51,14 +56,12 @@ public record RaftBatch(
       size += value.length + RECORD_OVERHEAD;
     }
     ByteBuf out = Unpooled.buffer(size);
+    if (!controls.isEmpty()) {
+      RaftControlRecord.writeBatch(out, baseOffset, epoch, timestampMs, controls);
+      return out;
+    }
     RecordBatchBuilder builder =
         new RecordBatchBuilder(out).baseOffset(baseOffset).leaderEpoch(epoch);
-    if (!controls.isEmpty()) {
-      builder.control();
-    }
-    for (Control control : controls) {
-      builder.append(timestampMs, ControlCodec.key(control), ControlCodec.value(control));
-    }
     for (byte[] value : values) {
       builder.append(timestampMs, null, value);
     }
@@ -73,17 +76,15 @@ public record RaftBatch(
    */
   public static RaftBatch decode(RecordBatch batch) {
     List<byte[]> values = new ArrayList<>();
-    List<Control> controls = new ArrayList<>();
+    List<RaftControlRecord> controls = new ArrayList<>();
     try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, MAX_RECORD_BYTES)) {
       for (reader.open(batch); reader.next(); ) {
-        ByteBuf key = reader.record().key();
         ByteBuf value = reader.record().value();
-        if (value == null || (key == null && batch.isControl())) {
+        if (batch.isControl()) {
+          controls.add(RaftControlRecord.of(reader.record()));
+        } else if (value == null) {
           throw new DecodeException(
               "The record at offset " + reader.record().offset() + " is empty");
-        }
-        if (key != null && batch.isControl()) {
-          controls.add(ControlCodec.decode(key, value));
         } else {
           values.add(ByteBufUtil.getBytes(value));
         }

@@ -53,6 +53,11 @@ public record VoterSet(List<Voter> voters) {
     return voters.size();
   }
 
+  /** Returns whether the replica is the only voter. */
+  public boolean isOnly(ReplicaKey replica) {
+    return size() == 1 && contains(replica);
+  }
+
   int majority() {
     return size() / 2 + 1;
   }

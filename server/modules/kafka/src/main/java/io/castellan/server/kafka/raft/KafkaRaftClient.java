@@ -1,0 +1,381 @@
+package io.castellan.server.kafka.raft;
+
+import io.castellan.kafka.protocol.DecodeException;
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.raft.core.LeaderAndEpoch;
+import io.castellan.server.kafka.raft.core.QuorumException;
+import io.castellan.server.kafka.raft.core.RaftBatch;
+import io.castellan.server.kafka.raft.core.RaftNode;
+import io.castellan.server.kafka.raft.core.RaftRequest;
+import io.castellan.server.kafka.raft.core.RaftResponse;
+import io.castellan.server.kafka.raft.core.VoterSet;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lane.ScheduledTaskHandle;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.storage.StorageException;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Runs a {@link RaftNode} on a lane, with real files, connections and time.
+ *
+ * <p>Each event queues a step behind the tasks that are already waiting, so one step, and one
+ * fsync, serves all of them. Between events the only timer is the node's next deadline.
+ */
+public final class KafkaRaftClient implements RaftClient {
+  private final RaftConfig config;
+  private final Lane lane;
+  private final Clock clock;
+  private final long originMs;
+  private final MetadataLog log;
+  private final Peers peers;
+  private final RaftNode node;
+  private final Snapshotter snapshotter;
+  private final RaftMetrics metrics;
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
+  private volatile QuorumStatus status;
+
+  private @Nullable RaftListener listener;
+
+  /** Null before the start, and after a failure of the listener. */
+  private @Nullable Delivery delivery;
+
+  private boolean running;
+  private boolean broken;
+  private boolean stepQueued;
+  private @Nullable ScheduledTaskHandle timer;
+  private long timerMs = RaftNode.NEVER;
+  private long closeMs = RaftNode.NEVER;
+
+  private KafkaRaftClient(
+      RaftConfig config,
+      Lane lane,
+      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients,
+      RaftReader check) {
+    this.config = config;
+    this.lane = lane;
+    this.clock = lane.clock();
+    this.originMs = clock.monotonicMs();
+    this.log = new MetadataLog(config, clock, check);
+    this.peers = new Peers(config.quorum(), clients, this::submit, this::nowMs);
+    this.node =
+        new RaftNode(
+            config.quorum(),
+            log.state(),
+            log.storedElection(),
+            log.dataLoss(),
+            log,
+            peers,
+            new SplittableRandom(),
+            clock::wallClockMs);
+    this.snapshotter = new Snapshotter(config, log, clock, this::submit);
+    this.metrics = new RaftMetrics(clock);
+    this.status = readStatus();
+  }
+
+  /**
+   * Opens and recovers the log. May be called on any thread.
+   *
+   * @param clients creates a client for a controller's listener
+   * @param check receives the latest snapshot and every batch after it, committed or not, before
+   *     anything is written; it throws to stop the start
+   * @throws StorageException if a file is damaged; the message names it and the remedy
+   * @throws QuorumException if there is no way to find the quorum
+   */
+  public static RaftClient open(
+      RaftConfig config,
+      Lane lane,
+      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients,
+      RaftReader check) {
+    KafkaRaftClient client = new KafkaRaftClient(config, lane, clients, check);
+    if (client.node.peerAddresses().isEmpty() && !client.voters().isOnly(config.quorum().self())) {
+      client.log.close(true);
+      throw new QuorumException(
+          "This node knows of no other controller, and is not the quorum's only voter. Set"
+              + " controller.quorum.bootstrap.servers, or format the first controller with"
+              + " kafka-storage.sh format --standalone");
+    }
+    return client;
+  }
+
+  /** Opens the log for a caller that has checked its records already, or does not need to. */
+  public static RaftClient open(
+      RaftConfig config,
+      Lane lane,
+      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients) {
+    return open(config, lane, clients, MetadataLogReader.NO_READER);
+  }
+
+  @Override
+  public void serve(KafkaApiHandlerRegistry registry) {
+    new RaftHandlers(config.quorum().clusterId(), registry, this::handle).register();
+  }
+
+  private void handle(RaftRequest request, Consumer<RaftResponse> responder) {
+    lane.executeOnLaneThread(
+        () -> {
+          if (running) {
+            run(() -> node.handle(request, responder, nowMs()));
+          } else {
+            responder.accept(
+                RaftResponse.of(ErrorCode.BROKER_NOT_AVAILABLE, RaftResponse.Flag.EMPTY));
+          }
+        });
+  }
+
+  @Override
+  public void declareMetrics(MetricRegistry registry) {
+    metrics.declare(registry, () -> status);
+  }
+
+  @Override
+  public void start(RaftListener newListener) {
+    lane.executeOnLaneThread(
+        () -> {
+          listener = newListener;
+          delivery = new Delivery(config, node, log, newListener, snapshotter);
+          running = !closed.isDone();
+          run(() -> node.start(nowMs()));
+        });
+  }
+
+  @Override
+  public long append(int epoch, List<byte[]> values) {
+    lane.assertOwner();
+    long bytes = RecordBatch.HEADER_SIZE;
+    for (byte[] value : values) {
+      bytes += value.length + RaftBatch.RECORD_OVERHEAD;
+    }
+    if (values.isEmpty() || bytes > MAX_BATCH_BYTES) {
+      throw new IllegalArgumentException(
+          "Cannot append a batch of " + values.size() + " records and " + bytes + " bytes");
+    }
+    long before = endOffset();
+    run(() -> node.append(epoch, values));
+    if (endOffset() == before) {
+      return NOT_LEADER;
+    }
+    metrics.onAppend(values.size(), endOffset());
+    return endOffset() - 1;
+  }
+
+  @Override
+  public long endOffset() {
+    return log.state().end().offset();
+  }
+
+  @Override
+  public long highWatermark() {
+    return status.highWatermark();
+  }
+
+  @Override
+  public LeaderAndEpoch leader() {
+    return status.leader();
+  }
+
+  @Override
+  public @Nullable HostPort leaderAddress() {
+    return status.leaderAddress();
+  }
+
+  @Override
+  public List<HostPort> bootstrapAddresses() {
+    return status.addresses();
+  }
+
+  @Override
+  public void resign(int epoch) {
+    lane.assertOwner();
+    run(() -> node.resign(epoch, nowMs()));
+  }
+
+  @Override
+  public VoterSet voters() {
+    return status.voters();
+  }
+
+  @Override
+  public int kraftVersion() {
+    return status.kraftVersion();
+  }
+
+  @Override
+  public @Nullable KafkaAdminApiError upgradeKraftVersion(
+      int epoch, int version, boolean validateOnly) {
+    lane.assertOwner();
+    RaftResponse[] response = {RaftResponse.of(ErrorCode.NOT_CONTROLLER, RaftResponse.Flag.EMPTY)};
+    run(() -> response[0] = node.upgrade(epoch, version, validateOnly));
+    publish(0);
+    return response[0].isOk()
+        ? null
+        : new KafkaAdminApiError(response[0].error(), ResponseEncoder.message(response[0]));
+  }
+
+  @Override
+  public CompletableFuture<Void> shutdown() {
+    lane.executeOnLaneThread(
+        () -> {
+          if (!running) {
+            close();
+          } else if (closeMs == RaftNode.NEVER) {
+            closeMs = nowMs() + config.quorum().electionTimeoutMs();
+            run(() -> node.stop(nowMs()));
+          }
+        });
+    return closed;
+  }
+
+  /** Runs an event from another thread. */
+  private void submit(Runnable event) {
+    lane.executeOnLaneThread(() -> run(event));
+  }
+
+  /** Runs an event, unless the client has stopped, and queues the step that follows it. */
+  private void run(Runnable event) {
+    if (!running) {
+      return;
+    }
+    try {
+      event.run();
+    } catch (RuntimeException e) {
+      fail(e);
+    }
+    if (!stepQueued) {
+      stepQueued = true;
+      lane.executeOnLaneThread(this::step);
+    }
+  }
+
+  private void step() {
+    stepQueued = false;
+    if (!running) {
+      return;
+    }
+    long startNanos = clock.nanoTime();
+    long nextMs;
+    try {
+      checkClusterId();
+      nextMs = Math.min(node.poll(nowMs()), closeMs);
+    } catch (RuntimeException e) {
+      fail(e);
+      return;
+    }
+    publish(clock.nanoTime() - startNanos);
+    deliver();
+    if (closeMs != RaftNode.NEVER && (node.isHandedOver() || nowMs() >= closeMs)) {
+      close();
+    } else if (nextMs < timerMs) {
+      cancelTimer();
+      timerMs = nextMs;
+      // Through the queue, so that responses that have arrived meanwhile come before a timeout.
+      timer = lane.schedule(nextMs - nowMs(), () -> run(this::cancelTimer));
+    }
+  }
+
+  private void deliver() {
+    try {
+      if (delivery != null && delivery.run()) {
+        run(() -> {});
+      }
+    } catch (RuntimeException e) {
+      // The log is intact, so the node can still hand over and vote until it is shut down.
+      delivery = null;
+      run(() -> node.stop(nowMs()));
+      report(e);
+    }
+  }
+
+  /** One foreign controller is that controller's problem. Most of them are this node's. */
+  private void checkClusterId() {
+    if (!peers.foreign().isEmpty()
+        && node.highWatermark() < 0
+        && peers.foreign().size() * 2 > node.peerAddresses().size()) {
+      throw new QuorumException(
+          "cluster.id is "
+              + config.quorum().clusterId()
+              + " in "
+              + config.logDir().resolve("meta.properties")
+              + ", but the controllers at "
+              + peers.foreign()
+              + " belong to another cluster. Correct controller.quorum.voters or"
+              + " controller.quorum.bootstrap.servers, or format empty directories with their cluster id");
+    }
+  }
+
+  private void publish(long busyNanos) {
+    QuorumStatus before = status;
+    status = readStatus();
+    metrics.onStep(before, status, busyNanos);
+  }
+
+  private QuorumStatus readStatus() {
+    return QuorumStatus.of(node, log.state(), config.quorum().listener());
+  }
+
+  private void fail(RuntimeException cause) {
+    running = false;
+    broken = true;
+    RuntimeException reported =
+        cause instanceof DecodeException
+            ? new QuorumException(
+                "The quorum's leader wrote a control record that this release cannot read ("
+                    + cause.getMessage()
+                    + "). Run the leader's release of Kafka on this node")
+            : cause;
+    // Queued, because the failure may have come from inside a call of the listener's.
+    lane.executeOnLaneThread(
+        () -> {
+          report(reported);
+          if (closeMs != RaftNode.NEVER) {
+            close();
+          }
+        });
+  }
+
+  private void report(RuntimeException cause) {
+    RaftListener failed = listener;
+    listener = null;
+    if (failed != null) {
+      failed.onFailure(cause);
+    }
+  }
+
+  private void close() {
+    if (closed.isDone()) {
+      return;
+    }
+    running = false;
+    cancelTimer();
+    try {
+      peers.close();
+      snapshotter.close();
+      log.close(broken);
+      closed.complete(null);
+    } catch (RuntimeException e) {
+      closed.completeExceptionally(e);
+    }
+  }
+
+  private void cancelTimer() {
+    if (timer != null) {
+      timer.cancel();
+    }
+    timerMs = RaftNode.NEVER;
+  }
+
+  private long nowMs() {
+    return clock.monotonicMs() - originMs;
+  }
+}

@@ -1,0 +1,305 @@
+package io.castellan.server.kafka.raft;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.config.RecordConversion;
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.log.FetchIsolation;
+import io.castellan.server.kafka.log.FileDeletionQueue;
+import io.castellan.server.kafka.log.LeaderEpochFileCache;
+import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogSegmentSlice;
+import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.PartitionLogRecovery;
+import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.raft.core.DataLoss;
+import io.castellan.server.kafka.raft.core.ElectionState;
+import io.castellan.server.kafka.raft.core.LogState;
+import io.castellan.server.kafka.raft.core.Membership;
+import io.castellan.server.kafka.raft.core.OffsetAndEpoch;
+import io.castellan.server.kafka.raft.core.RaftStorage;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storage.StorageException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The directory {@code __cluster_metadata-0}: an ordinary partition's files, the snapshots and the
+ * election state, all in Apache Kafka's formats. Owned by the client's lane once it is open.
+ */
+final class MetadataLog implements RaftStorage {
+  static final String TOPIC = "__cluster_metadata";
+  static final Uuid TOPIC_ID = new Uuid(0, 1);
+
+  private final RaftConfig config;
+  private final Path directory;
+  private final Clock clock;
+  private final LogState state;
+  private final SnapshotStore snapshots;
+  private final QuorumStateFile quorumState;
+  private final DataLossFile lossFile;
+  private final ElectionState storedElection;
+  private final DataLoss loss;
+  private final FileDeletionQueue deletions = new FileDeletionQueue();
+  private final PartitionLog log;
+  private boolean dirty;
+
+  /**
+   * Verifies the directory and passes its records to a reader. Only then does it write: it creates
+   * what is missing, truncates a torn tail and deletes leftovers.
+   */
+  MetadataLog(RaftConfig config, Clock clock, RaftReader reader) {
+    this.config = config;
+    this.directory = config.directory();
+    this.clock = clock;
+    MetadataLogReader.Contents found = MetadataLogReader.scan(directory, reader);
+    state = found.log();
+    quorumState = new QuorumStateFile(directory);
+    ElectionState stored = quorumState.read();
+    storedElection = Objects.requireNonNullElse(stored, ElectionState.of(0));
+
+    DurableFileOps.createDirectory(directory);
+    lossFile = new DataLossFile(directory);
+    loss = lossFile.detect(config.quorum(), found, stored != null);
+    if (Files.notExists(directory.resolve(PartitionMetadataFile.FILE))) {
+      PartitionMetadataFile.write(directory, TOPIC_ID);
+    }
+    if (found.stale()) {
+      DurableFileOps.delete(directory.resolve(LeaderEpochFileCache.FILE));
+      found.segments().forEach(DurableFileOps::delete);
+    }
+    snapshots = new SnapshotStore(directory, found.snapshots());
+    snapshots.deleteBefore(state.start());
+    log = recover();
+  }
+
+  private PartitionLog recover() {
+    TopicConfig topic = topicConfig();
+    // The scan has told a torn tail from damage, so everything else counts as fsynced.
+    PartitionLogRecovery.CheckpointState checkpoints =
+        new PartitionLogRecovery.CheckpointState(
+            false, false, Long.MAX_VALUE, state.start().offset(), -1, -1);
+    PartitionLog recovered =
+        new PartitionLog(
+            PartitionLogRecovery.open(
+                new TopicPartition(TOPIC, 0),
+                directory,
+                topic,
+                checkpoints,
+                PartitionLogRecovery.ProgressListener.NONE,
+                clock.wallClockMs()),
+            topic,
+            deletions,
+            () -> {});
+    if (recovered.logEndOffset() != state.end().offset()) {
+      recovered.closeWithoutFlush();
+      throw StorageException.invalidState(
+          directory, "the metadata log changed while it was opened. Is another process using it?");
+    }
+    // A killed process may have left records in the page cache that it had not acknowledged.
+    dirty = state.end().offset() > state.start().offset();
+    return recovered;
+  }
+
+  private TopicConfig topicConfig() {
+    long never = Long.MAX_VALUE;
+    return new TopicConfig(
+        /* compact= */ false,
+        /* delete= */ true,
+        /* deleteRetentionMs= */ never,
+        /* minCleanableDirtyRatio= */ 1,
+        /* minCompactionLagMs= */ 0,
+        /* maxCompactionLagMs= */ never,
+        /* compressionType= */ "producer",
+        /* fileDeleteDelayMs= */ 0,
+        /* flushMessages= */ never,
+        /* flushMs= */ never,
+        /* indexIntervalBytes= */ 4096,
+        RaftClient.MAX_BATCH_BYTES,
+        /* logAppendTime= */ false,
+        /* timestampBeforeMaxMs= */ never,
+        /* timestampAfterMaxMs= */ never,
+        /* minInsyncReplicas= */ 1,
+        /* preallocate= */ false,
+        /* retentionBytes= */ -1,
+        /* retentionMs= */ -1,
+        config.segmentBytes(),
+        /* segmentIndexBytes= */ 10 << 20,
+        config.segmentMs(),
+        /* segmentJitterMs= */ 0,
+        new RecordConversion(0, 0, 0, Integer.MAX_VALUE, false));
+  }
+
+  LogState state() {
+    return state;
+  }
+
+  ElectionState storedElection() {
+    return storedElection;
+  }
+
+  DataLoss dataLoss() {
+    return loss;
+  }
+
+  @Override
+  public void append(ByteBuf batches) {
+    long nowMs = clock.wallClockMs();
+    if (dirty && log.appendMayBlock(batches, nowMs)) {
+      // A power loss must not leave a new segment behind an incomplete one.
+      fsync();
+    }
+    LogAppendResult result = log.stage(batches, -1, nowMs, AppendOrigin.REPLICATION, null);
+    if (!result.isAppended()) {
+      throw new IllegalStateException("The metadata log rejected a batch: " + result.message());
+    }
+    dirty = true;
+  }
+
+  /** A broker's copy counts towards no majority, so as in Apache Kafka it is only written. */
+  @Override
+  public void flush() {
+    if (dirty && config.quorum().isController()) {
+      fsync();
+    } else {
+      log.commit(clock.wallClockMs());
+    }
+  }
+
+  private void fsync() {
+    log.flush();
+    dirty = false;
+  }
+
+  @Override
+  public void truncate(long endOffset) {
+    log.truncateTo(endOffset, clock.wallClockMs());
+    deleteSegments();
+  }
+
+  private void deleteSegments() {
+    // Every read is a copy, so no reader holds a removed segment.
+    deletions.deleteDue(Long.MAX_VALUE);
+    fsync();
+  }
+
+  @Override
+  public ByteBuf read(long offset, int maxBytes) {
+    log.commit(clock.wallClockMs());
+    LogSegmentSlice slice = log.view().read(offset, maxBytes, FetchIsolation.LOG_END, true).slice();
+    if (slice == null) {
+      throw StorageException.invalidState(
+          directory, "offset " + offset + " has vanished from the metadata log. Restart this node");
+    }
+    try {
+      ByteBuf bytes = Unpooled.wrappedBuffer(new byte[slice.sizeInBytes()]).clear();
+      slice.readInto(bytes, 0, slice.sizeInBytes());
+      Records records = new Records().wrap(bytes);
+      while (records.next()) {
+        records.ensureValid();
+      }
+      return bytes.writerIndex(records.position());
+    } catch (IOException e) {
+      throw StorageException.failed("read", slice.path(), e);
+    } catch (InvalidRecordException e) {
+      throw StorageException.corrupt(
+          slice.path(),
+          "the metadata log is damaged after offset "
+              + offset
+              + ": "
+              + e.getMessage()
+              + ". Restart this node, which checks the log and names the remedy");
+    } finally {
+      slice.release();
+    }
+  }
+
+  @Override
+  public long snapshotSize(OffsetAndEpoch snapshot) {
+    return snapshots.size(snapshot);
+  }
+
+  @Override
+  public ByteBuf readSnapshot(OffsetAndEpoch snapshot, long position, int bytes) {
+    return snapshots.read(snapshot, position, bytes);
+  }
+
+  @Override
+  public void writeSnapshot(OffsetAndEpoch snapshot, long position, ByteBuf bytes) {
+    snapshots.download(snapshot, position, bytes);
+  }
+
+  @Override
+  public @Nullable Membership installSnapshot(OffsetAndEpoch snapshot) {
+    Membership membership = snapshots.finishDownload(snapshot);
+    if (membership != null) {
+      log.truncateFullyAndStartAt(snapshot.offset(), clock.wallClockMs());
+      deleteSegments();
+      snapshots.deleteBefore(snapshot);
+    }
+    return membership;
+  }
+
+  /** Adopts a snapshot that this node has written, and applies the retention limits. */
+  void addSnapshot(OffsetAndEpoch snapshot) {
+    snapshots.add(snapshot);
+    if (snapshot.offset() <= state.snapshot().offset()) {
+      // The leader's snapshot has replaced the log meanwhile.
+      snapshots.deleteBefore(state.start());
+      return;
+    }
+    fsync();
+    state.onSnapshot(snapshot);
+    long nowMs = clock.wallClockMs();
+    for (OffsetAndEpoch next;
+        (next = snapshots.secondOldest()) != null && isOverRetention(nowMs); ) {
+      log.updateHighWatermark(next.offset());
+      log.advanceLogStartOffset(next.offset(), nowMs);
+      deleteSegments();
+      state.advanceStart(next);
+      snapshots.deleteBefore(next);
+    }
+  }
+
+  private boolean isOverRetention(long nowMs) {
+    return (config.retentionBytes() >= 0
+            && log.view().sizeInBytes() + snapshots.totalBytes() > config.retentionBytes())
+        || (config.retentionMs() >= 0 && nowMs - snapshots.oldestWriteMs() > config.retentionMs());
+  }
+
+  @Override
+  public void saveElection(ElectionState election, Membership membership) {
+    quorumState.write(election, membership);
+  }
+
+  @Override
+  public void clearDataLoss() {
+    lossFile.delete();
+  }
+
+  @Override
+  public String dataLossFile() {
+    return lossFile.path().toString();
+  }
+
+  /** Closes the files. After a failure they cannot be trusted, so nothing more is written. */
+  void close(boolean failed) {
+    try {
+      snapshots.abandonDownload();
+      if (!failed) {
+        log.flushForClose();
+      }
+    } finally {
+      log.closeWithoutFlush();
+    }
+  }
+}

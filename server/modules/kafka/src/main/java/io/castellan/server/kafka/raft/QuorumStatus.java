@@ -1,0 +1,43 @@
+package io.castellan.server.kafka.raft;
+
+import io.castellan.server.config.HostPort;
+import io.castellan.server.kafka.raft.core.LeaderAndEpoch;
+import io.castellan.server.kafka.raft.core.LogState;
+import io.castellan.server.kafka.raft.core.OffsetAndEpoch;
+import io.castellan.server.kafka.raft.core.RaftNode;
+import io.castellan.server.kafka.raft.core.ReplicaKey;
+import io.castellan.server.kafka.raft.core.VoterSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** An immutable copy of a {@link RaftNode}'s state, for other threads. */
+record QuorumStatus(
+    String state,
+    LeaderAndEpoch leader,
+    @Nullable HostPort leaderAddress,
+    @Nullable ReplicaKey voted,
+    long highWatermark,
+    OffsetAndEpoch logEnd,
+    VoterSet voters,
+    int kraftVersion,
+    List<HostPort> addresses,
+    int observers,
+    boolean voterChangePending,
+    long unreachableVoters) {
+
+  static QuorumStatus of(RaftNode node, LogState log, String listener) {
+    return new QuorumStatus(
+        node.stateName(),
+        node.leader(),
+        node.leaderAddress(),
+        node.election().voted(),
+        node.highWatermark(),
+        log.end(),
+        node.voters(),
+        log.membership().kraftVersion(),
+        node.addresses(),
+        node.observerCount(),
+        node.isVoterChangePending(),
+        node.voters().voters().stream().filter(v -> !v.endpoints().containsKey(listener)).count());
+  }
+}

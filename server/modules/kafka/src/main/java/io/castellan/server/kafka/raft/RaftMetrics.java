@@ -1,0 +1,202 @@
+package io.castellan.server.kafka.raft;
+
+import io.castellan.server.kafka.raft.core.ReplicaKey;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
+import java.util.ArrayDeque;
+import java.util.function.Supplier;
+
+/** Apache Kafka's {@code raft-metrics}. The lane records, and any thread reads. */
+final class RaftMetrics {
+  private static final MBeanNamePrefix TYPE = new MBeanNamePrefix("kafka.server", "raft-metrics");
+
+  /** The values of the current and the previous 30 seconds, as in Apache Kafka's sensors. */
+  private final class Sensor {
+    private static final long WINDOW_MS = 30_000;
+
+    private final double[] sums = new double[2];
+    private final double[] maxima = new double[2];
+    private final long[] counts = new long[2];
+    private long windowStartMs = clock.monotonicMs();
+
+    synchronized void record(double value) {
+      advance();
+      sums[0] += value;
+      maxima[0] = Math.max(maxima[0], value);
+      counts[0]++;
+    }
+
+    synchronized double average() {
+      advance();
+      return (sums[0] + sums[1]) / (double) (counts[0] + counts[1]);
+    }
+
+    synchronized double max() {
+      advance();
+      return counts[0] + counts[1] == 0 ? Double.NaN : Math.max(maxima[0], maxima[1]);
+    }
+
+    synchronized double perSecond() {
+      long ageMs = advance();
+      return (sums[0] + sums[1]) * 1000 / (double) (WINDOW_MS + ageMs);
+    }
+
+    /** Returns the age of the current window. */
+    private long advance() {
+      long nowMs = clock.monotonicMs();
+      for (; nowMs - windowStartMs >= WINDOW_MS; windowStartMs += WINDOW_MS) {
+        sums[1] = sums[0];
+        maxima[1] = maxima[0];
+        counts[1] = counts[0];
+        sums[0] = 0;
+        maxima[0] = 0;
+        counts[0] = 0;
+      }
+      return nowMs - windowStartMs;
+    }
+  }
+
+  private record Append(long endOffset, long timeMs) {}
+
+  private final Clock clock;
+  private final Sensor commitLatency;
+  private final Sensor electionLatency;
+  private final Sensor appended;
+  private final Sensor fetched;
+  private final Sensor busySeconds;
+  private final ArrayDeque<Append> uncommitted = new ArrayDeque<>();
+  private long leaderlessSinceMs;
+
+  RaftMetrics(Clock clock) {
+    this.clock = clock;
+    commitLatency = new Sensor();
+    electionLatency = new Sensor();
+    appended = new Sensor();
+    fetched = new Sensor();
+    busySeconds = new Sensor();
+    leaderlessSinceMs = clock.monotonicMs();
+  }
+
+  void onAppend(int records, long endOffset) {
+    appended.record(records);
+    uncommitted.add(new Append(endOffset, clock.monotonicMs()));
+  }
+
+  /** Records what changed between two states, and how long the step between them took. */
+  void onStep(QuorumStatus before, QuorumStatus after, long busyNanos) {
+    long nowMs = clock.monotonicMs();
+    busySeconds.record(busyNanos / 1e9);
+    if (!before.leader().equals(after.leader())) {
+      uncommitted.clear();
+      if (before.leader().hasLeader()) {
+        leaderlessSinceMs = nowMs;
+      } else if (after.leader().hasLeader()) {
+        electionLatency.record((double) (nowMs - leaderlessSinceMs));
+      }
+    }
+    if (!after.state().equals("leader") && after.logEnd().offset() > before.logEnd().offset()) {
+      fetched.record((double) (after.logEnd().offset() - before.logEnd().offset()));
+    }
+    for (Append first;
+        (first = uncommitted.peek()) != null && first.endOffset <= after.highWatermark(); ) {
+      commitLatency.record((double) (nowMs - uncommitted.remove().timeMs));
+    }
+  }
+
+  void declare(MetricRegistry registry, Supplier<QuorumStatus> status) {
+    registry.gauge(
+        TYPE.attribute("current-state", "This node's state in the metadata quorum").jmxOnly(),
+        () -> status.get().state());
+    registry.gauge(
+        TYPE.attribute("current-vote-directory-id", "The directory that this node voted for")
+            .jmxOnly(),
+        () -> vote(status.get()).directoryId().toString());
+    gauge(
+        registry,
+        "current-leader",
+        "The quorum's leader, or -1",
+        () -> status.get().leader().leaderId());
+    gauge(
+        registry,
+        "current-vote",
+        "The node that this one voted for, or -1",
+        () -> vote(status.get()).id());
+    gauge(registry, "current-epoch", "The quorum's epoch", () -> status.get().leader().epoch());
+    gauge(
+        registry,
+        "high-watermark",
+        "The metadata log's high watermark, or -1",
+        () -> status.get().highWatermark());
+    gauge(
+        registry,
+        "log-end-offset",
+        "The metadata log's end offset",
+        () -> status.get().logEnd().offset());
+    gauge(
+        registry,
+        "log-end-epoch",
+        "The epoch of the metadata log's last record",
+        () -> status.get().logEnd().epoch());
+    gauge(registry, "number-of-voters", "Voters of the quorum", () -> status.get().voters().size());
+    gauge(
+        registry,
+        "number-of-observers",
+        "Observers that fetch from this node",
+        () -> status.get().observers());
+    gauge(
+        registry,
+        "uncommitted-voter-change",
+        "1 while a change of the voters is not committed",
+        () -> status.get().voterChangePending() ? 1 : 0);
+    gauge(
+        registry,
+        "number-unknown-voter-connections",
+        "Voters without an address on the controller listener",
+        () -> status.get().unreachableVoters());
+    gauge(
+        registry,
+        "commit-latency-avg",
+        "Mean milliseconds from append to commit",
+        commitLatency::average);
+    gauge(
+        registry,
+        "commit-latency-max",
+        "Most milliseconds from append to commit",
+        commitLatency::max);
+    gauge(
+        registry,
+        "election-latency-avg",
+        "Mean milliseconds without a leader",
+        electionLatency::average);
+    gauge(
+        registry,
+        "election-latency-max",
+        "Most milliseconds without a leader",
+        electionLatency::max);
+    gauge(
+        registry,
+        "append-records-rate",
+        "Records appended per second as the leader",
+        appended::perSecond);
+    gauge(
+        registry,
+        "fetch-records-rate",
+        "Records fetched per second from the leader",
+        fetched::perSecond);
+    gauge(
+        registry,
+        "poll-idle-ratio-avg",
+        "Share of the time without work for the quorum",
+        () -> Math.max(0, 1 - busySeconds.perSecond()));
+  }
+
+  private static void gauge(
+      MetricRegistry registry, String name, String help, Supplier<Number> value) {
+    registry.gauge(TYPE.attribute(name, help), () -> value.get().doubleValue());
+  }
+
+  private static ReplicaKey vote(QuorumStatus status) {
+    return status.voted() == null ? ReplicaKey.of(-1) : status.voted();
+  }
+}

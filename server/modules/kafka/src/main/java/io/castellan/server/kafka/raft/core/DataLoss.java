@@ -1,0 +1,12 @@
+package io.castellan.server.kafka.raft.core;
+
+/** What a controller may have lost while it was down. See {@link Rejoin}. */
+public enum DataLoss {
+  NONE,
+
+  /** It has its log, but not its last epoch and vote. */
+  VOTE,
+
+  /** Records are missing, or the log is empty, which looks the same on a new node. */
+  LOG
+}

@@ -1,0 +1,250 @@
+package io.castellan.server.kafka.raft.core;
+
+import static io.castellan.server.kafka.raft.core.SimulatedQuorum.FETCH_TIMEOUT_MS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.kafka.raft.core.SimulatedQuorum.Member;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Single stories of a quorum on a network without random faults. Times are virtual. */
+class RaftNodeTest {
+  private SimulatedQuorum quorum = new SimulatedQuorum(1, 3, 4, false);
+
+  /** Starts every node, and returns the leader once all of them fetch from it. */
+  private Member form() {
+    quorum.startAll();
+    quorum.awaitLeader(0, 500);
+    quorum.sim.runFor(1000);
+    return quorum.awaitLeader(0, 0);
+  }
+
+  private Member follower(Member leader, int index) {
+    return quorum.member((leader.id + index) % 3 + 1);
+  }
+
+  private ErrorCode ask(Member member, RaftRequest request) {
+    List<RaftResponse> responses = quorum.ask(member, request);
+    quorum.sim.runUntil("a response", 5000, () -> !responses.isEmpty());
+    return responses.get(0).error();
+  }
+
+  private static RaftRequest add(ReplicaKey key) {
+    return new RaftRequest.AddVoter(key, SimulatedQuorum.endpoints(key.id()), 2000, true);
+  }
+
+  @Test
+  void aSingleVoterLeadsAtOnceAndNeedsNoTimer() {
+    quorum = new SimulatedQuorum(1, 1, 1, false);
+    quorum.startAll();
+    assertFalse(quorum.awaitLeader(0, 0).hasTimer());
+  }
+
+  @Test
+  void twoOfThreeNewVotersFormACluster() {
+    quorum.member(1).start();
+    quorum.sim.runFor(10_000);
+    assertEquals(0, quorum.member(1).running().epoch());
+    quorum.member(3).start();
+    quorum.awaitLeader(0, 200);
+  }
+
+  @Test
+  void aDeadLeaderIsReplacedWithoutWaitingForATimeout() {
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    leader.kill();
+    Member next = quorum.awaitLeader(epoch, 100);
+    assertEquals(epoch + 1, next.running().epoch());
+    RaftNode observer = quorum.member(4).running();
+    quorum.sim.runUntil("the observer follows", 150, () -> observer.leader().leaderId() == next.id);
+  }
+
+  /** So it is with Apache Kafka's followers, which notice nothing until their fetch timeout. */
+  @Test
+  void aDeadLeaderIsReplacedAlthoughTheOtherVoterStillBelievesInIt() {
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    quorum.cut.add(List.of(leader.id, follower(leader, 0).id));
+    leader.kill();
+    assertEquals(follower(leader, 1), quorum.awaitLeader(epoch, 150));
+  }
+
+  @Test
+  void aSilentLeaderIsReplacedAfterTheFetchTimeoutAndResigns() {
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    quorum.isolate(leader.id);
+    quorum.sim.runFor(FETCH_TIMEOUT_MS - 600);
+    assertEquals(leader, quorum.leader());
+    quorum.awaitLeader(epoch, 1000);
+    quorum.sim.runUntil("it resigns", FETCH_TIMEOUT_MS, () -> !leader.running().isLeader());
+  }
+
+  @Test
+  void votersWithoutPreVotesElectAfterTheFetchTimeoutAndAreNotDisturbedByARestart() {
+    quorum.members.values().forEach(member -> member.lacksPreVote = true);
+    quorum.startAll();
+    quorum.awaitLeader(0, 5 * FETCH_TIMEOUT_MS);
+    quorum.sim.runFor(1000);
+    Member leader = quorum.awaitLeader(0, 0);
+    int epoch = leader.running().epoch();
+    follower(leader, 0).kill();
+    follower(leader, 0).start();
+    quorum.sim.runFor(10_000);
+    assertEquals(epoch, leader.running().epoch());
+    quorum.isolate(leader.id);
+    quorum.awaitLeader(epoch, 3 * FETCH_TIMEOUT_MS);
+  }
+
+  @Test
+  void aLeaderThatStopsHandsOverToTheVoterWithTheLongestLog() {
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    quorum.cut.add(List.of(leader.id, follower(leader, 0).id));
+    quorum.append(leader);
+    quorum.sim.runFor(50);
+    quorum.cut.clear();
+    leader.run(node -> node.stop(quorum.sim.nowMs()));
+    assertFalse(leader.running().isHandedOver());
+    assertEquals(follower(leader, 1), quorum.awaitLeader(epoch, 50));
+    quorum.sim.runUntil("the old leader may exit", 50, leader.running()::isHandedOver);
+  }
+
+  @Test
+  void anIsolatedFollowerDoesNotDisturbTheLeaderWhenItReturns() {
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    quorum.isolate(follower(leader, 0).id);
+    quorum.sim.runFor(20_000);
+    quorum.cut.clear();
+    quorum.sim.runFor(5000);
+    assertEquals(leader.running().leader(), follower(leader, 0).running().leader());
+    assertEquals(epoch, leader.running().epoch());
+  }
+
+  @Test
+  void aFirewallThatRejectsOneFollowerCausesAtMostOneNewLeader() {
+    Member leader = form();
+    int elections = quorum.invariants.elections();
+    Member shutOut = follower(leader, 0);
+    quorum.rejected.add(List.of(shutOut.id, leader.id));
+    quorum.sim.runFor(60_000);
+    assertTrue(quorum.invariants.elections() <= elections + 1);
+    quorum.awaitLeader(0, 0);
+  }
+
+  @Test
+  void aWipedVoterDoesNotElectANodeThatLacksCommittedRecords() {
+    Member leader = form();
+    Member lagging = follower(leader, 0);
+    Member wiped = follower(leader, 1);
+    lagging.kill();
+    quorum.append(leader);
+    quorum.sim.runFor(100);
+    long committed = quorum.invariants.committedOffset();
+    leader.kill();
+    wiped.kill();
+    wiped.wipe(false);
+    lagging.start();
+    wiped.start();
+    quorum.sim.runFor(30_000);
+    assertNull(quorum.leader());
+
+    leader.start();
+    assertEquals(leader, quorum.awaitLeader(0, 5000));
+    quorum.sim.runUntil("it rejoins", 2000, () -> wiped.disk.loss == DataLoss.NONE);
+    assertTrue(wiped.running().committedOffset() >= committed);
+    int epoch = leader.running().epoch();
+    leader.kill();
+    quorum.awaitLeader(epoch, 200);
+  }
+
+  @Test
+  void aNodeVotesOnceInAnEpochEvenAcrossARestart() {
+    Member voter = follower(form(), 0);
+    quorum.isolate(voter.id);
+    OffsetAndEpoch logEnd = voter.running().log.end();
+    List<RaftResponse> first =
+        quorum.ask(
+            voter, new RaftRequest.Vote(9, ReplicaKey.of(7), ReplicaKey.of(-1), logEnd, false));
+    voter.kill();
+    voter.start();
+    List<RaftResponse> second =
+        quorum.ask(
+            voter, new RaftRequest.Vote(9, ReplicaKey.of(8), ReplicaKey.of(-1), logEnd, false));
+    assertEquals(RaftResponse.Flag.VOTE_GRANTED, first.get(0).body());
+    assertEquals(RaftResponse.Flag.EMPTY, second.get(0).body());
+    ReplicaKey otherDisk = new ReplicaKey(voter.id, new Uuid(9, 9));
+    assertEquals(
+        ErrorCode.INVALID_VOTER_KEY,
+        ask(voter, new RaftRequest.Vote(10, ReplicaKey.of(8), otherDisk, logEnd, false)));
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        ask(
+            voter,
+            new RaftRequest.Vote(Integer.MAX_VALUE, ReplicaKey.of(8), voter.key, logEnd, false)));
+  }
+
+  @Test
+  void staticVotersAreUpgradedOnceAllOfThemHaveReported() {
+    quorum.member(1).start();
+    quorum.member(2).start();
+    Member leader = quorum.awaitLeader(0, 500);
+    RaftNode node = leader.running();
+    quorum.sim.runFor(1000);
+    assertEquals(ErrorCode.UNSUPPORTED_VERSION, ask(leader, add(quorum.member(4).key)));
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, node.upgrade(node.epoch(), 1, false).error());
+
+    quorum.startAll();
+    quorum.sim.runFor(2000);
+    leader.run(unused -> assertTrue(node.upgrade(node.epoch(), 1, false).isOk()));
+    quorum.sim.runFor(100);
+    assertEquals(
+        List.of(quorum.member(1).key, quorum.member(2).key, quorum.member(3).key),
+        quorum.member(4).running().voters().voters().stream().map(Voter::key).toList());
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, node.upgrade(node.epoch(), 0, false).error());
+    assertEquals(ErrorCode.NONE, ask(leader, add(quorum.member(4).key)));
+  }
+
+  @Test
+  void votersAreAddedAndTheLeaderRemovesItself() {
+    quorum = new SimulatedQuorum(1, 1, 3, true);
+    Member first = form();
+    assertEquals(ErrorCode.VOTER_NOT_FOUND, ask(first, new RaftRequest.RemoveVoter(first.key)));
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, ask(first, add(new ReplicaKey(2, new Uuid(9, 9)))));
+    assertEquals(ErrorCode.INVALID_REQUEST, ask(first, add(ReplicaKey.of(2))));
+    assertEquals(ErrorCode.NONE, ask(first, add(quorum.member(2).key)));
+    assertEquals(ErrorCode.DUPLICATE_VOTER, ask(first, add(quorum.member(2).key)));
+    assertEquals(
+        ErrorCode.NOT_LEADER_OR_FOLLOWER, ask(quorum.member(2), add(quorum.member(3).key)));
+    assertEquals(ErrorCode.NONE, ask(first, add(quorum.member(3).key)));
+
+    int epoch = first.running().epoch();
+    assertEquals(ErrorCode.NONE, ask(first, new RaftRequest.RemoveVoter(first.key)));
+    Member next = quorum.awaitLeader(epoch, 200);
+    assertNotEquals(first, next);
+    assertEquals(List.of(2, 3), next.running().voters().ids());
+    quorum.sim.runFor(1000);
+    assertEquals("observer", first.running().stateName());
+  }
+
+  @Test
+  void aControllerWithANewDiskReplacesItsOldEntry() {
+    quorum = new SimulatedQuorum(1, 3, 3, true);
+    quorum.autoJoin = true;
+    Member leader = form();
+    Member replaced = follower(leader, 0);
+    replaced.kill();
+    replaced.wipe(true);
+    replaced.start();
+    quorum.sim.runUntil(
+        "it is a voter", 5000, () -> leader.running().voters().contains(replaced.key));
+  }
+}
