@@ -285,6 +285,7 @@ class ArchitectureTest {
             "server.zk.zab",
             "server.kafka.replication.core",
             "server.kafka.controller.core",
+            "server.kafka.raft.core",
             "server.kafka.metadata",
             "server.kafka.group",
             "server.kafka.share.partition",
