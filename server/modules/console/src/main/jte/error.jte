@@ -7,7 +7,7 @@
   case 403 -> "Not allowed";
   case 404 -> "Not found";
   case 501 -> "Not supported";
-  case 502, 503 -> "The cluster did not respond";
+  case 502, 503 -> "A server did not respond";
   case 500 -> "Something went wrong";
   default -> "That did not work";
 };}

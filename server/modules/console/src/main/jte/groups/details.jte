@@ -35,8 +35,8 @@
       @template.components.stat(label = "Members", value = number(model.members().total()), detail = model.assignor() == null ? null : (consumes ? "Assignor: " : "Protocol: ") + model.assignor())
       @if(consumes)
         @template.components.stat(label = "Lag", value = number(model.lag()), detail = "Records in " + count(model.topics().size(), "topic"))
-        @template.components.stat(label = "Consume rate", value = rate(model.consumeRate()), detail = "Records, by its commits")
         @template.components.stat(label = "Time lag", value = oldest == null ? duration(null) : oldest.timeLagText(), detail = model.partitions().pageCount() > 1 || input.topic() != null ? "Largest of the partitions shown" : "Oldest unconsumed record")
+        @template.components.stat(label = "Consume rate", value = rate(model.consumeRate()), detail = "Committed records")
       @endif
     </dl>
     @if(consumes)@template.groups.partitions(page = page, input = input, model = model)@endif

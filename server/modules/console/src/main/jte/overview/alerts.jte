@@ -28,7 +28,7 @@
   @if(rules != null)
     <dl class="properties">
       <dt>Fire on</dt>
-      <dd>${rules.kinds().size() == ClusterProblemKind.values().length ? "Every problem" : list(rules.kinds().stream().map(ClusterProblemKind::label).toList())}, ${rules.holdMs() == 0 ? "at once" : "after " + duration(rules.holdMs())}</dd>
+      <dd>${rules.kinds().size() == java.util.Arrays.stream(ClusterProblemKind.values()).filter(ClusterProblemKind::canAlert).count() ? "Every problem" : list(rules.kinds().stream().map(ClusterProblemKind::label).toList())}, ${rules.holdMs() == 0 ? "at once" : "after " + duration(rules.holdMs())}</dd>
       @if(!rules.lagThresholds().isEmpty())
         <dt>Lag thresholds</dt>
         <dd>@for(var threshold : rules.lagThresholds())<div><code>${threshold.groupPattern()}</code> above ${count(threshold.records(), "record")}</div>@endfor</dd>

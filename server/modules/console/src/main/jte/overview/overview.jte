@@ -14,12 +14,12 @@
     @template.overview.health(page = page, status = model.status(), headline = model.headline(), problems = model.problems(), unlisted = model.problemCount() - model.problems().size())
     @if(kafka != null)
       <dl class="stats">
-        @template.components.stat(label = "Brokers up", value = kafka.brokersUp().size() + " of " + kafka.brokers().size(), detail = kafka.controllerId() == null ? "controller not known" : "controller is node " + kafka.controllerId())
+        @template.components.stat(label = "Brokers up", value = kafka.brokersUp().size() + " of " + kafka.brokers().size(), detail = kafka.controllerId() == null ? "controller unknown" : "controller: node " + kafka.controllerId())
         @template.components.stat(label = "Topics", value = number(kafka.topics()), detail = kafka.internalTopics() == 0 ? "none internal" : "and " + kafka.internalTopics() + " internal")
         @template.components.stat(label = "Partitions", value = number(kafka.partitions()), detail = kafka.partitionState())
         @template.overview.traffic(label = "Records in", traffic = kafka.throughput())
         @template.overview.traffic(label = "Records out", traffic = kafka.consumption())
-        @template.components.stat(label = "Lag", value = number(kafka.totalLag()), detail = kafka.groups() == null ? null : "records, in " + count(kafka.groups(), "group"))
+        @template.components.stat(label = "Lag", value = number(kafka.totalLag()), detail = kafka.groups() == null ? null : "in " + count(kafka.groups(), "group"))
       </dl>
       @if(kafka.topics() == 0 && !kafka.brokersUp().isEmpty())
         @template.overview.gettingStarted(page = page, kafka = kafka, mayDescribeCluster = model.mayDescribeCluster())

@@ -253,10 +253,13 @@ class DailyTasksBrowserTest {
     check("groups", browser);
     check(
         "group",
-        browser.click("shipping").expectElement("[data-chart-source*=records_out] canvas"));
+        open("/groups/shipping?range=1m").expectElement("[data-chart-source*=records_out] canvas"));
+    browser.evaluate("scrollTo(0, document.body.scrollHeight)");
+    screenshot("group-end");
     check(
         "topic-history",
-        open("/topics/orders/history").expectElement("[data-chart-source*=bytes_out] canvas"));
+        open("/topics/orders/history?range=1m")
+            .expectElement("[data-chart-source*=bytes_out] canvas"));
   }
 
   @Test
@@ -342,8 +345,9 @@ class DailyTasksBrowserTest {
   private static void screenshot(String name) throws IOException {
     if (CompatibilityMatrix.isFull()) {
       browser.await("the charts", () -> !browser.text().contains("Loading…"));
-      for (String theme : List.of("dark", "light")) {
+      for (int i = 0; i < 2; i++) {
         browser.evaluate("document.getElementById('theme-toggle').click()");
+        String theme = browser.evaluate("document.documentElement.dataset.theme");
         browser.saveScreenshot(SCREENSHOTS.resolve("tasks-" + name + "-" + theme + ".png"));
       }
     }

@@ -601,7 +601,7 @@ class WebConsoleBrowserTest {
     createTopic(new NewTopic("unreplicated", Map.of(0, List.of(3))));
     int controller = admin.describeCluster().controller().get().id();
     open("/")
-        .expect("3 of 3", "all in sync", "controller is node " + controller, "Leader", "Follower")
+        .expect("3 of 3", "all in sync", "controller: node " + controller, "Leader", "Follower")
         .expectElement("[data-chart-source$=records_in] canvas");
 
     long killedAtMs = System.currentTimeMillis();

@@ -305,7 +305,7 @@ public final class ClusterProblemDetector {
                     + users
                     + " whose state it holds stop. If its disk fails, that state is lost.")
             .remedy(
-                "The replication factor in server.properties applies only when the topic is created. Download the plan that adds replicas from the console's overview, and execute it:")
+                "The replication factor in server.properties applies only when the topic is created. Raise it on the topic's page, or download the plan from the console's overview and execute it:")
             .command(
                 "kafka-reassign-partitions.sh --bootstrap-server "
                     + kafka.bootstrapServer()

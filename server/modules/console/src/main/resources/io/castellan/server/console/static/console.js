@@ -28,21 +28,25 @@
     }
   }
 
+  /** A refresh would remove the error of a form in its region, so it waits for it to be read. */
+  const ERROR_READING_MS = 15000;
+  let pausedUntil = 0;
+
   /**
-   * Replacing content would take away the user's focus, selection, open details or a form's error.
+   * Replacing content would take away the user's focus, selection or open details.
    * @param {Element} region
    */
   function isInUse(region) {
     const selection = getSelection();
     return (
-      region.querySelector(":focus-visible, input:focus, details[open], .form-feedback .alert") !== null ||
+      region.querySelector(":focus-visible, input:focus, details[open]") !== null ||
       document.querySelector("dialog[open]") !== null ||
       (selection !== null && !selection.isCollapsed && region.contains(selection.anchorNode))
     );
   }
 
   onHtmx("beforeRequest", ({ elt }, event) => {
-    if (elt.hasAttribute("data-live") && (document.hidden || isInUse(elt))) {
+    if (elt.hasAttribute("data-live") && (document.hidden || isInUse(elt) || Date.now() < pausedUntil)) {
       event.preventDefault();
     }
   });
@@ -57,6 +61,9 @@
       showConnectionStatus(`This page is out of date. ${reason}`);
     } else {
       showConnectionStatus("");
+      if (status >= 400) {
+        pausedUntil = Date.now() + ERROR_READING_MS;
+      }
     }
   });
 
