@@ -43,6 +43,9 @@ public final class KafkaClusterClient implements AutoCloseable {
   /** The first Metadata version that can turn off the auto-creation of topics. */
   private static final int METADATA_MIN_VERSION = 4;
 
+  /** Earlier ApiVersions responses omit the features that can be off (KAFKA-17011). */
+  private static final int ALL_FEATURES_VERSION = 4;
+
   private final Supplier<List<HostPort>> bootstrapServers;
   private final Function<HostPort, BlockingKafkaClient> newClient;
   private final Map<ConnectionKey, BlockingKafkaClient> connections = new ConcurrentHashMap<>();
@@ -123,7 +126,9 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Returns the APIs and features of any one broker. */
   public ApiVersions.Response apiVersions() {
-    return sendToAnyBroker(BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID));
+    return sendToAnyBroker(
+        BlockingKafkaClient.apiVersions(KafkaClientFactory.CLIENT_ID)
+            .versions(0, ALL_FEATURES_VERSION));
   }
 
   /** Sends a request that any broker can serve, trying one broker after another. */
