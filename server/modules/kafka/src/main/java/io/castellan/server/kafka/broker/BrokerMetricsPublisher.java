@@ -27,6 +27,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -126,6 +127,10 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
         });
     storage.partitions().setChangeListener(jmx::requestUpdate);
     jmx.requestUpdate();
+  }
+
+  void declare(Consumer<MetricRegistry> declarations) {
+    registry.declareLazily(declarations);
   }
 
   @Override

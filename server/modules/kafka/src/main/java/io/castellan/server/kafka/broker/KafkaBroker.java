@@ -15,7 +15,9 @@ import io.castellan.server.kafka.membership.ClusterAndBrokerId;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metrics.BrokerState;
+import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.KafkaResourceLimits;
+import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
@@ -28,6 +30,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.SharedPort;
@@ -41,6 +44,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -454,6 +458,20 @@ public final class KafkaBroker implements AutoCloseable {
   /** Returns the broker's metrics. */
   public ServerMetricsReader metrics() {
     return monitoring();
+  }
+
+  /** Exports the metrics of another server in the process along with the broker's. */
+  public void declareMetrics(Consumer<MetricRegistry> declarations) {
+    monitoring().declare(declarations);
+  }
+
+  public Authorizer authorizer() {
+    return auth().authorizer();
+  }
+
+  /** Returns how a listener authenticates new connections. */
+  public ListenerAuthConfig authConfig(String listener) {
+    return auth().listenerSecurity().authConfig(listener);
   }
 
   /** Returns the ACLs that the broker currently applies; none if it has no authorizer. */

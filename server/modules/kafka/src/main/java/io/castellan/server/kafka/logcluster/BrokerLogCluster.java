@@ -220,6 +220,18 @@ public final class BrokerLogCluster implements LogCluster {
   }
 
   @Override
+  public Client conditionalClient(int brokerId) {
+    BrokerClientConfig conditional =
+        new BrokerClientConfig(
+            CONDITIONAL_CLIENT_ID,
+            clientConfig.connectTimeoutMs(),
+            REQUEST_TIMEOUT_MS,
+            config.sockets().requestMaxBytes());
+    return new OrderedClient(
+        brokerId, () -> endpoint(brokerId), network.transport(), network.codecs(), conditional);
+  }
+
+  @Override
   public CompletableFuture<Channel> connectPeer(int brokerId, Consumer<Channel> initializer) {
     BrokerEndpoint endpoint = endpoint(brokerId);
     return endpoint == null

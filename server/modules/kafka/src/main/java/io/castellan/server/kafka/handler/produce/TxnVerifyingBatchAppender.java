@@ -9,8 +9,10 @@ import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.partition.PartitionHandle;
+import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
 import io.castellan.server.kafka.txn.core.TxnProducer;
+import io.castellan.server.logs.LogCluster;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -121,13 +123,19 @@ public final class TxnVerifyingBatchAppender {
       Consumer<LogAppendResult> callback) {
     return new PartitionAppendRequest(
         records,
-        AppendOrigin.CLIENT,
+        isConditional(options.context) ? AppendOrigin.RECORD_LOG : AppendOrigin.CLIENT,
         options.acks,
         options.timeoutMs,
         -1,
         guard,
         options.onWritten,
         callback);
+  }
+
+  /** See {@link LogCluster#conditionalClient}. It skips some checks, so only a broker may ask. */
+  private static boolean isConditional(RequestContext context) {
+    return LogCluster.CONDITIONAL_CLIENT_ID.equals(context.clientId())
+        && context.authorizeClusterWithoutLogging(KafkaAclOperation.CLUSTER_ACTION);
   }
 
   /** Returns the first batch if it is transactional, otherwise null. */
