@@ -3,6 +3,7 @@ package io.castellan.server;
 import io.castellan.server.amqpnode.AmqpNode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.http.HttpApi;
@@ -16,6 +17,7 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ConsoleService;
 import io.castellan.server.service.QuorumService;
+import io.castellan.server.service.RegistryService;
 import io.castellan.server.service.Service;
 import io.castellan.server.service.ZooKeeperService;
 import io.castellan.server.startup.ServerConfig;
@@ -109,6 +111,11 @@ public final class Node implements AutoCloseable {
       amqpIsDown = () -> !amqp.isRunning();
       managementApi = amqp::callApi;
     }
+    SchemaRegistryConfig registry = config.schemaRegistry();
+    HttpApi registryApi =
+        registry == null || brokerService == null
+            ? null
+            : add(new RegistryService(registry, brokerService)).api();
     console =
         new ConsoleService(
             config,
@@ -116,7 +123,8 @@ public final class Node implements AutoCloseable {
             this::broker,
             zooKeeper,
             amqpIsDown,
-            managementApi);
+            managementApi,
+            registryApi);
   }
 
   private <T extends Service> T add(T server) {

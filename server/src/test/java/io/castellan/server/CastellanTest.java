@@ -196,7 +196,7 @@ class CastellanTest {
   }
 
   @Test
-  void startupEndsWithSummaryAndLoadsNoAmqpClass() throws Exception {
+  void startupEndsWithSummaryAndLoadsNoOptionalServer() throws Exception {
     int port = FreePorts.free();
     Path output = directory.resolve("output");
     Process castellan = start(port, "", System.getProperty("java.class.path"), output);
@@ -222,7 +222,10 @@ class CastellanTest {
       assertEquals(
           List.of(),
           classes.stream()
-              .filter(name -> name.matches("io\\.castellan(\\.server)?\\.amqp.*"))
+              .filter(
+                  name ->
+                      name.matches(
+                          "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.avro.*"))
               .toList());
     } finally {
       castellan.destroyForcibly().waitFor();

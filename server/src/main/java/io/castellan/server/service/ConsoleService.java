@@ -53,6 +53,7 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   private final Supplier<@Nullable ZooKeeperServer> runningZooKeeper;
   private final BooleanSupplier amqpIsDown;
   private final @Nullable HttpApi managementApi;
+  private final @Nullable HttpApi schemaRegistry;
   private volatile @Nullable String transition = "the server is starting";
   private volatile @Nullable ConsoleServer server;
 
@@ -63,6 +64,7 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
    * @param runningBroker returns null while no broker is running
    * @param runningZooKeeper returns null while no ZooKeeper server is running
    * @param managementApi null if the node has no AMQP server
+   * @param schemaRegistry null if the node has no schema registry
    */
   public ConsoleService(
       ServerConfig config,
@@ -70,7 +72,9 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
       Supplier<@Nullable KafkaBroker> runningBroker,
       Supplier<@Nullable ZooKeeperServer> runningZooKeeper,
       BooleanSupplier amqpIsDown,
-      @Nullable HttpApi managementApi) {
+      @Nullable HttpApi managementApi,
+      @Nullable HttpApi schemaRegistry) {
+    this.schemaRegistry = schemaRegistry;
     this.managementApi = managementApi;
     this.amqpIsDown = amqpIsDown;
     this.config = config;
@@ -82,7 +86,8 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   /** Returns a console that reports the node as starting, for use before it has any server. */
   public static ConsoleService withoutServers(
       ServerConfig config, @Nullable String defaultListener) {
-    return new ConsoleService(config, defaultListener, () -> null, () -> null, () -> false, null);
+    return new ConsoleService(
+        config, defaultListener, () -> null, () -> null, () -> false, null, null);
   }
 
   /**
@@ -255,6 +260,11 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   @Override
   public @Nullable HttpApi managementApi() {
     return managementApi;
+  }
+
+  @Override
+  public @Nullable HttpApi schemaRegistry() {
+    return schemaRegistry;
   }
 
   @Override

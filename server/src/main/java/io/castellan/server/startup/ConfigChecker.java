@@ -7,6 +7,7 @@ import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
+import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooAdmin;
@@ -76,6 +77,10 @@ final class ConfigChecker {
           open(listener.tls());
         }
       }
+    }
+    SchemaRegistryConfig registry = config.schemaRegistry();
+    if (registry != null) {
+      open(registry.tls());
     }
     ConsoleConfig console = config.console(null);
     if (console != null) {

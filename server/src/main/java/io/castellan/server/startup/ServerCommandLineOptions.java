@@ -1,6 +1,7 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.SchemaRegistryConfig;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +23,8 @@ public record ServerCommandLineOptions(
 
   /**
    * Parses {@code [--zoo-cfg FILE] [--server-properties FILE] [--from-env] [--amqp]
-   * [--rabbitmq-conf FILE] [--override key=value]…}. The options for AMQP become overrides.
+   * [--rabbitmq-conf FILE] [--schema-registry] [--override key=value]…}. The options for AMQP and
+   * the registry become overrides.
    *
    * @throws ConfigException naming the invalid argument
    */
@@ -30,6 +32,7 @@ public record ServerCommandLineOptions(
     Path zooCfg = null;
     Path serverProperties = null;
     boolean fromEnv = false;
+    boolean registry = false;
     List<String> overrides = new ArrayList<>();
     for (int i = 0; i < arguments.size(); i++) {
       String option = arguments.get(i);
@@ -39,6 +42,10 @@ public record ServerCommandLineOptions(
       }
       if (option.equals("--amqp")) {
         overrides.add(ServerConfig.AMQP_ENABLE + "=true");
+        continue;
+      }
+      if (option.equals("--schema-registry")) {
+        registry = true;
         continue;
       }
       int equals = option.startsWith("--") ? option.indexOf('=') : -1;
@@ -63,6 +70,11 @@ public record ServerCommandLineOptions(
         default -> throw new ConfigException(name + ": unknown argument");
       }
     }
+    if (registry) {
+      // First, so that an override can choose another address. Nobody reaches a container's
+      // loopback.
+      overrides.add(0, SchemaRegistryConfig.LISTENER + (fromEnv ? "=:8081" : "=127.0.0.1:8081"));
+    }
     if (fromEnv) {
       if (zooCfg != null || serverProperties != null) {
         throw new ConfigException(
@@ -78,6 +90,10 @@ public record ServerCommandLineOptions(
     if (serverProperties == null && overrides.contains(ServerConfig.AMQP_ENABLE + "=true")) {
       throw new ConfigException(
           "AMQP keeps its queues in the broker's logs. Add --server-properties FILE, or run rabbitmq-server");
+    }
+    if (serverProperties == null && registry) {
+      throw new ConfigException(
+          "The schema registry keeps its schemas in a topic. Add --server-properties FILE");
     }
     if (serverProperties == null && !overrides.isEmpty()) {
       throw new ConfigException(

@@ -5,6 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.KeyReport;
+import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooCfg;
@@ -156,6 +157,19 @@ public record ServerConfig(
     return kraft == null
         ? ConsoleConfig.ofServer(zooKeeper, broker, defaultListener)
         : ConsoleConfig.ofKraftNode(kraft.settings(), broker, defaultListener);
+  }
+
+  /**
+   * Returns the schema registry's config, or null if it is not enabled.
+   *
+   * @throws ConfigException naming the key that is invalid
+   */
+  public @Nullable SchemaRegistryConfig schemaRegistry() {
+    String listener =
+        broker == null ? null : broker.settings().getString(SchemaRegistryConfig.LISTENER);
+    return broker == null || listener == null || listener.isBlank()
+        ? null
+        : SchemaRegistryConfig.of(broker);
   }
 
   /** Returns whether the console refuses changes. This also applies on the management port. */

@@ -290,7 +290,8 @@ class ArchitectureTest {
             "server.kafka.group",
             "server.kafka.share.partition",
             "server.kafka.share.coordinator",
-            "server.kafka.txn.core");
+            "server.kafka.txn.core",
+            "server.schemas.registry.core");
     DescribedPredicate<JavaClass> harmless =
         describe(
             "are plain values or exceptions",

@@ -61,6 +61,7 @@ class ConsoleServiceTest {
     zooCfg.put("dataDir", directory.toString());
     zooCfg.put("clientPort", Integer.toString(FreePorts.free()));
     ServerConfig config = new ServerConfig(ZooCfg.of(zooCfg, Map.of()), null, null, List.of());
-    return new ConsoleService(config, defaultListener, () -> null, () -> null, () -> false, null);
+    return new ConsoleService(
+        config, defaultListener, () -> null, () -> null, () -> false, null, null);
   }
 }

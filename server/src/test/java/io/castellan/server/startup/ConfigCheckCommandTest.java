@@ -46,6 +46,11 @@ class ConfigCheckCommandTest {
             + " config",
         "ssl.principal.mapping.rules=RULE:x | Invalid ssl.principal.mapping.rules",
         "castellan.amqp.enable=true castellan.amqp.config.file=/no/such.conf | /no/such.conf",
+        "castellan.schema.registry.listener=8081 | such as 127.0.0.1:8081",
+        "castellan.schema.registry.listener=https://:8081 | HTTPS needs a key store",
+        "castellan.schema.registry.listener=https://:8081 ssl.keystore.location=/no/such.jks | /no/such.jks",
+        "castellan.schema.registry.listener=:8081 castellan.schema.registry.topic=a/b | not a valid topic name",
+        "castellan.schema.registry.listener=:8081 castellan.schema.registry.kafka.listener.name=X | X is not an advertised listener",
         "castellan.initial.topics=orders | orders is not in the format"
       })
   void configCheckFailsForInvalidBrokerConfig(String lines, String expected) {

@@ -210,7 +210,7 @@ public record ConsoleConfig(
       @Nullable ConsoleKafkaConnectionConfig kafka,
       @Nullable WebConsoleZkConnectionConfig zooKeeper,
       List<Path> logDirs) {
-    InetSocketAddress address = parseAddress(settings.getText(LISTENER));
+    InetSocketAddress address = parseAddress(LISTENER, settings.getText(LISTENER), 8048);
     Set<String> hosts = new HashSet<>(List.of("localhost"));
     hosts.add(address.getHostString().toLowerCase(Locale.ROOT));
     for (List<String> names :
@@ -277,7 +277,7 @@ public record ConsoleConfig(
   }
 
   /** Parses {@code HOST:PORT}. An empty host means all interfaces, and port 0 a free port. */
-  private static InetSocketAddress parseAddress(String text) {
+  static InetSocketAddress parseAddress(String key, String text, int usualPort) {
     int colon = text.lastIndexOf(':');
     String port = text.substring(colon + 1);
     if (colon < 0
@@ -285,10 +285,11 @@ public record ConsoleConfig(
         || !port.matches("\\d{1,5}")
         || Integer.parseInt(port) > 65535) {
       throw new ConfigException(
-          LISTENER
+          key
               + ": "
               + text
-              + " is not a valid address. Use HOST:PORT, such as 127.0.0.1:8048");
+              + " is not a valid address. Use HOST:PORT, such as 127.0.0.1:"
+              + usualPort);
     }
     if (colon == 0) {
       return new InetSocketAddress(Integer.parseInt(port));

@@ -143,19 +143,19 @@ public record ConsoleKafkaConnectionConfig(
     return listeners.interBroker();
   }
 
-  private static List<String> loginMechanisms(ListenerSecurity listener) {
+  static List<String> loginMechanisms(ListenerSecurity listener) {
     ListenerSecurity.Sasl sasl = listener.sasl();
     return sasl == null
         ? List.of()
         : LOGIN_MECHANISMS.stream().filter(sasl.mechanisms()::contains).toList();
   }
 
-  private static boolean requiresCertificate(ListenerSecurity listener) {
+  static boolean requiresCertificate(ListenerSecurity listener) {
     return listener.tls() != null
         && listener.tls().clientCertificates() == TlsSettings.ClientCertificates.NEEDED;
   }
 
-  private static boolean requiresCredentials(ListenerSecurity listener) {
+  static boolean requiresCredentials(ListenerSecurity listener) {
     return listener.sasl() != null || requiresCertificate(listener);
   }
 }

@@ -45,6 +45,7 @@ public record KeyReport(
                 + name.substring(Settings.LISTENER_PREFIX.length() + listener.length());
         unknown.add(settings.diagnostics().unknownKey(name, suggestion));
       } else if (listener != null
+          && !(listener.equals(SchemaRegistryConfig.LISTENER_NAME) && plain.startsWith("ssl."))
           && listeners.listeners().stream()
               .noneMatch(endpoint -> endpoint.name().equalsIgnoreCase(listener))) {
         unknown.add(

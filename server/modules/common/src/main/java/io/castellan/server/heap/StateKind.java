@@ -23,7 +23,9 @@ public enum StateKind {
   /** AMQP's queues, and its other definitions. */
   QUEUES,
   /** The index of queued AMQP messages, and the messages that are not in a log. */
-  MESSAGES;
+  MESSAGES,
+  /** The schema registry's subjects and schemas. */
+  SCHEMAS;
 
   /** Returns the name in metrics and log lines, such as {@code producer_ids}. */
   public String label() {

@@ -99,6 +99,22 @@ public final class HttpCall {
     return connection.certificateSubject();
   }
 
+  /**
+   * Returns whether a page of another site may be making a change. A browser adds cached
+   * credentials to the forms of any site. Only browsers send these headers.
+   */
+  public boolean isCrossSiteWrite() {
+    String site = header("Sec-Fetch-Site");
+    String origin = header("Origin");
+    if (method().equals("GET") || method().equals("HEAD")) {
+      return false;
+    } else if (site != null) {
+      return !site.equals("same-origin") && !site.equals("none");
+    }
+    return origin != null
+        && !origin.replaceFirst("^https?://", "").equalsIgnoreCase(header("Host"));
+  }
+
   boolean keepAlive() {
     return HttpUtil.isKeepAlive(request);
   }

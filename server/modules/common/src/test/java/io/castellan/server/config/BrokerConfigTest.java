@@ -103,8 +103,9 @@ class BrokerConfigTest {
     secured.put("zookeeper.ssl.client.enable", "true");
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.broker().keys()) {
-      // The node reads the keys for AMQP, not the broker.
-      if (!UNSUPPORTED_KEYS.contains(key.name()) && !key.name().startsWith("castellan.amqp.")) {
+      // The node reads the keys for AMQP and for the schema registry, not the broker.
+      if (!UNSUPPORTED_KEYS.contains(key.name())
+          && !key.name().matches("castellan\\.(amqp|schema)\\..*")) {
         boolean isZkTlsKey =
             key.name().startsWith("zookeeper.ssl.") && !key.name().endsWith("client.enable");
         Map<String, String> setting =

@@ -75,7 +75,7 @@ final class Gateway implements AutoCloseable {
       return;
     }
     try {
-      if (isCrossSiteWrite(call)) {
+      if (call.isCrossSiteWrite()) {
         throw new ApiException(403, "forbidden", "A page of another site cannot make changes");
       }
       receive(call, target, authenticate(authorization, call.remoteAddress()));
@@ -112,21 +112,6 @@ final class Gateway implements AutoCloseable {
 
   void scrape(HttpCall call) {
     execute(call, () -> new Metrics(broker, reporter).serve(call));
-  }
-
-  /**
-   * A browser adds cached credentials to the forms of any site. Only browsers send these headers.
-   */
-  private static boolean isCrossSiteWrite(HttpCall call) {
-    String site = call.header("Sec-Fetch-Site");
-    String origin = call.header("Origin");
-    if (call.method().equals("GET") || call.method().equals("HEAD")) {
-      return false;
-    } else if (site != null) {
-      return !site.equals("same-origin") && !site.equals("none");
-    }
-    return origin != null
-        && !origin.replaceFirst("^https?://", "").equalsIgnoreCase(call.header("Host"));
   }
 
   private Caller authenticate(String authorization, @Nullable String client) {

@@ -114,11 +114,14 @@ public record ServerConfigFromEnvVars(
       (runsBroker ? broker.config() : zooKeeper.config())
           .set(EnvironmentVariables.toKey(name), variables.get(name), name);
     }
-    for (String name : runsBroker ? variables.unread("CASTELLAN_AMQP_") : List.<String>of()) {
-      broker.config().set(EnvironmentVariables.toKey(name), variables.get(name), name);
+    for (String prefix : List.of("CASTELLAN_AMQP_", "CASTELLAN_SCHEMA_REGISTRY_")) {
+      for (String name : runsBroker ? variables.unread(prefix) : List.<String>of()) {
+        broker.config().set(EnvironmentVariables.toKey(name), variables.get(name), name);
+      }
     }
     variables.ignore(
-        Pattern.compile("CASTELLAN_AMQP_.+|ALLOW_.+|ZOO(KEEPER)?_(SASL_)?CLIENT_(USER|PASSWORD)"),
+        Pattern.compile(
+            "CASTELLAN_(AMQP|SCHEMA_REGISTRY)_.+|ALLOW_.+|ZOO(KEEPER)?_(SASL_)?CLIENT_(USER|PASSWORD)"),
         "this process does not run the server that it is for");
     return new ServerConfigFromEnvVars(
         runsZooKeeper ? zooKeeper.config() : null,

@@ -178,6 +178,7 @@ public final class ClusterProblemDetector {
           "Find the ZooKeeper client that holds them, and restart it.";
       case SESSIONS -> "Find the ZooKeeper or AMQP client that holds them, and restart it.";
       case QUEUES -> "Delete unused queues, exchanges and bindings.";
+      case SCHEMAS -> "Delete unused subjects permanently.";
       case MESSAGES -> "Consume or purge the longest queues, or give them a length limit.";
     };
   }

@@ -1,0 +1,176 @@
+package io.castellan.server.schemas.registry;
+
+import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.schemas.registry.api.Api;
+import io.castellan.server.schemas.registry.api.Caller;
+import io.castellan.server.schemas.registry.api.Reply;
+import io.castellan.server.schemas.registry.core.Change;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.RegistryState;
+import io.castellan.server.schemas.registry.store.SchemaStore;
+import java.net.InetAddress;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
+import javax.security.auth.x500.X500Principal;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs requests. A few threads serve whatever the state can answer. Writes, and reads that cannot
+ * be answered while the topic is unavailable, wait for one more thread, so they delay no others.
+ * Thread-safe.
+ */
+final class Dispatcher implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
+
+  /** Few, because parsing a large schema takes many times its size. */
+  private static final int THREADS = 4;
+
+  private static final int MAX_WAITING = 4096;
+
+  /** Below the 15 seconds after which Confluent's Python client gives up. */
+  private static final long TIMEOUT_MS = 10_000;
+
+  /**
+   * A request.
+   *
+   * @param authorization the header, or empty; secret
+   * @param body returns null once the client has gone, so that a waiting request holds no body
+   */
+  record Call(
+      String method,
+      String target,
+      String authorization,
+      @Nullable X500Principal certificate,
+      InetAddress client,
+      Supplier<byte @Nullable []> body) {
+    @Override
+    public String toString() {
+      return method + " " + target;
+    }
+  }
+
+  private final Api api = new Api();
+  private final BoundedWorkerPool readers =
+      new BoundedWorkerPool("schema-registry", THREADS, MAX_WAITING);
+  private final BoundedWorkerPool writer =
+      new BoundedWorkerPool("schema-registry-log", 1, MAX_WAITING);
+  private final AtomicBoolean refreshing = new AtomicBoolean();
+  private final SchemaStore store;
+  private final Logins logins;
+  private final Clock clock;
+
+  Dispatcher(SchemaStore store, Logins logins, Clock clock) {
+    this.store = store;
+    this.logins = logins;
+    this.clock = clock;
+  }
+
+  /** Starts to read what is new in the topic, unless that is under way. */
+  void refresh() {
+    Runnable task =
+        () -> {
+          refreshing.set(false);
+          store.refresh();
+        };
+    if (refreshing.compareAndSet(false, true) && !writer.tryExecute(task)) {
+      refreshing.set(false);
+    }
+  }
+
+  CompletableFuture<Reply> submit(Call call) {
+    CompletableFuture<Reply> reply = new CompletableFuture<>();
+    long deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
+    execute(
+        readers,
+        call,
+        reply,
+        () -> {
+          Caller caller = logins.authenticate(call.authorization, call.certificate, call.client);
+          Reply quick = tryServe(call, caller);
+          if (quick != null) {
+            reply.complete(quick);
+          } else {
+            execute(
+                writer,
+                call,
+                reply,
+                () -> reply.complete(store.run(state -> decide(state, call, caller), deadlineMs)));
+          }
+        });
+    return reply;
+  }
+
+  /** Returns null if the request needs the topic. */
+  private @Nullable Reply tryServe(Call call, Caller caller) {
+    boolean current = store.trySync();
+    RegistryState state = store.state();
+    if (state == null) {
+      return null;
+    }
+    try {
+      Change<Reply> change = decide(state, call, caller);
+      return change.records().isEmpty() && (current || !call.method.equals("PUT"))
+          ? change.result()
+          : null;
+    } catch (RegistryException refusal) {
+      if (current || !mayBeOutdated(refusal)) {
+        throw refusal;
+      }
+      return null;
+    }
+  }
+
+  /** A client may take "no such schema" as final, and skip the record that has its id. */
+  private static boolean mayBeOutdated(RegistryException refusal) {
+    return switch (refusal.code()) {
+      case RegistryException.NO_ROUTE, RegistryException.NO_CONFIG, RegistryException.NO_MODE ->
+          false;
+      default -> refusal.status() == 404 || refusal.status() == 409 || refusal.status() == 422;
+    };
+  }
+
+  private Change<Reply> decide(RegistryState state, Call call, Caller caller) {
+    byte[] body = call.body.get();
+    if (body == null) {
+      throw new RegistryException(RegistryException.BAD_REQUEST, "The client has disconnected");
+    }
+    return api.serve(state, caller, call.method, call.target, body);
+  }
+
+  private static void execute(
+      BoundedWorkerPool pool, Call call, CompletableFuture<Reply> reply, Runnable task) {
+    Runnable guarded =
+        () -> {
+          try {
+            task.run();
+          } catch (RegistryException refusal) {
+            if (refusal.code() == RegistryException.FORBIDDEN) {
+              log.info(
+                  "Denied a schema registry request reason=[{}] client={}",
+                  refusal.getMessage(),
+                  call.client.getHostAddress());
+            }
+            reply.complete(Reply.of(refusal));
+          } catch (RuntimeException | StackOverflowError e) {
+            log.error("Failed to serve a schema registry request request=[{}]", call, e);
+            reply.complete(Reply.of(new RegistryException(500, "Internal Server Error")));
+          }
+        };
+    if (!pool.tryExecute(guarded)) {
+      reply.complete(
+          Reply.of(
+              new RegistryException(
+                  RegistryException.UNAVAILABLE, "Too many requests are in progress")));
+    }
+  }
+
+  @Override
+  public void close() {
+    readers.close();
+    writer.close();
+  }
+}

@@ -1,0 +1,201 @@
+package io.castellan.server.schemas.registry;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.server.config.SchemaRegistryConfig;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.http.BufferedHttpBody;
+import io.castellan.server.http.HttpApi;
+import io.castellan.server.http.HttpCall;
+import io.castellan.server.http.HttpListener;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.schemas.SchemaLimits;
+import io.castellan.server.schemas.registry.api.Reply;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.RegistryState;
+import io.castellan.server.schemas.registry.store.SchemaStore;
+import io.castellan.server.tls.ListenerTlsMode;
+import io.castellan.server.tls.TlsContext;
+import io.netty.util.NetUtil;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A running registry. Thread-safe. */
+public final class SchemaRegistry implements HttpApi, AutoCloseable {
+  private static final String CONTENT_TYPE = "application/vnd.schemaregistry.v1+json";
+
+  /** Room for the largest schema with its quotes and line breaks escaped. */
+  private static final int MAX_BODY_BYTES = 4 * SchemaLimits.MAX_SCHEMA_CHARS;
+
+  private static final int MAX_CONNECTIONS = 4096;
+  private static final long IDLE_MS = 120_000;
+  private static final long REFRESH_MS = 500;
+  private static final long CALL_TIMEOUT_MS = 5_000;
+
+  /** Stands for a client whose address is not known. */
+  private static final InetAddress UNKNOWN = new InetSocketAddress(0).getAddress();
+
+  private final Closer resources = new Closer();
+  private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
+  private final LongAdder requests = new LongAdder();
+  private final LongAdder failures = new LongAdder();
+  private final SchemaRegistryConfig config;
+  private final SchemaStore store;
+  private final Dispatcher dispatcher;
+
+  /** Creates a registry that does nothing until it is started. */
+  public SchemaRegistry(
+      SchemaRegistryConfig config, LocalBroker broker, StateBudget budget, Clock clock) {
+    this.config = config;
+    store =
+        resources.add(
+            new SchemaStore(config.topic(), config.group(), broker::cluster, budget, clock));
+    dispatcher = resources.add(new Dispatcher(store, new Logins(config, broker, clock), clock));
+  }
+
+  /**
+   * Opens the listener, and returns its address. The topic is loaded meanwhile, as its leader may
+   * be a broker that starts after this one. Requests wait for that.
+   */
+  public InetSocketAddress start() throws IOException {
+    ListenerTlsMode tls =
+        config.tls() == null
+            ? null
+            : new ListenerTlsMode(TlsContext.openServer(config.tls()), false);
+    NettyTransport transport = resources.add(NettyTransport.open("schema-registry-io", 1));
+    HttpListener listener =
+        resources.add(
+            HttpListener.bind(
+                transport, config.address(), IDLE_MS, MAX_CONNECTIONS, tls, this::handle));
+    var unused =
+        transport
+            .eventLoops()
+            .scheduleWithFixedDelay(dispatcher::refresh, 0, REFRESH_MS, TimeUnit.MILLISECONDS);
+    return listener.address();
+  }
+
+  private void handle(HttpCall call) {
+    String length = call.header("Content-Length");
+    if (call.isCrossSiteWrite()) {
+      refuse(call, RegistryException.FORBIDDEN, "A page of another site cannot make changes");
+    } else if (length != null && Long.parseLong(length) > MAX_BODY_BYTES) {
+      refuse(
+          call,
+          RegistryException.TOO_LARGE,
+          "The request is larger than " + MAX_BODY_BYTES + " bytes");
+    } else {
+      BufferedHttpBody.receive(call, MAX_BODY_BYTES, bodyBudget, body -> submit(call, body));
+    }
+  }
+
+  private void submit(HttpCall call, BufferedHttpBody body) {
+    var request =
+        new Dispatcher.Call(
+            call.method(),
+            call.uri(),
+            Objects.requireNonNullElse(call.header("Authorization"), ""),
+            call.certificateSubject(),
+            address(call.remoteAddress()),
+            body::bytes);
+    var unused = dispatcher.submit(request).thenAccept(reply -> respond(call, reply));
+  }
+
+  private void refuse(HttpCall call, int code, String message) {
+    respond(call, Reply.of(new RegistryException(code, message)));
+  }
+
+  private void respond(HttpCall call, Reply reply) {
+    count(reply);
+    if (reply.isLong()) {
+      call.respondInChunks(CONTENT_TYPE, reply.chunks().get());
+    } else {
+      Map<String, String> headers =
+          reply.status() == 401
+              ? Map.of("WWW-Authenticate", "Basic realm=\"Schema Registry\"")
+              : Map.of();
+      call.respond(reply.status(), CONTENT_TYPE, headers, reply.body());
+    }
+  }
+
+  /** Serves a request of the console in this process. */
+  @Override
+  public Response call(Request request) throws IOException {
+    var call =
+        new Dispatcher.Call(
+            request.method(),
+            request.target(),
+            request.authorization(),
+            null,
+            address(request.clientAddress()),
+            () -> request.body().getBytes(UTF_8));
+    try {
+      Reply reply = dispatcher.submit(call).get(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+      count(reply);
+      return new Response(reply.status(), new String(reply.body(), UTF_8));
+    } catch (ExecutionException | TimeoutException e) {
+      throw new IOException("The schema registry did not respond", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException();
+    }
+  }
+
+  private static InetAddress address(@Nullable String text) {
+    InetAddress parsed = text == null ? null : NetUtil.createInetAddressFromIpAddressString(text);
+    return parsed == null ? UNKNOWN : parsed;
+  }
+
+  private void count(Reply reply) {
+    requests.increment();
+    if (reply.status() >= 500) {
+      failures.increment();
+    }
+  }
+
+  public void declareMetrics(MetricRegistry metrics) {
+    metrics.gauge(
+        metric("available", "1 if the registry has loaded its topic and can read it"),
+        () -> store.isCurrent() ? 1 : 0);
+    metrics.gauge(
+        metric("subjects", "Subjects, including soft-deleted ones"),
+        () -> size(RegistryState::subjectCount));
+    metrics.gauge(
+        metric("versions", "Versions, including soft-deleted ones"),
+        () -> size(RegistryState::versionCount));
+    metrics.gauge(
+        metric("skipped_records", "Records that are unknown, unreadable or in conflict"),
+        store::skippedRecords);
+    metrics.counter(metric("requests_total", "Requests"), "", requests::sum);
+    metrics.counter(
+        metric("failed_requests_total", "Requests with a 5xx response"), "", failures::sum);
+  }
+
+  private static MetricDescriptor metric(String name, String help) {
+    return MetricDescriptor.of("castellan_schema_registry_" + name, help);
+  }
+
+  private int size(Function<RegistryState, Integer> count) {
+    RegistryState state = store.state();
+    return state == null ? 0 : count.apply(state);
+  }
+
+  @Override
+  public void close() {
+    resources.close();
+  }
+}

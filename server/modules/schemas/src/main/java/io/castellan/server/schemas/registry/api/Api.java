@@ -1,0 +1,100 @@
+package io.castellan.server.schemas.registry.api;
+
+import io.castellan.server.schemas.SchemaType;
+import io.castellan.server.schemas.registry.core.Change;
+import io.castellan.server.schemas.registry.core.Json;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.RegistryState;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/** Finds the route of a request. Thread-safe. */
+public final class Api {
+  /** The routes by path and method. A star in a path is any one segment. */
+  private final Map<List<String>, Map<String, Function<Request, Change<Reply>>>> routes =
+      new LinkedHashMap<>();
+
+  public Api() {
+    query("GET", "", request -> Reply.of(Json.object()));
+    query("POST", "", request -> Reply.of(Json.object()));
+    query("GET", "contexts", SchemaRoutes::contexts);
+    query("GET", "schemas", SchemaRoutes::list);
+    query("GET", "schemas/types", request -> Reply.of(Json.of(SchemaType.values())));
+    query("GET", "schemas/guids/*", SchemaRoutes::byGuid);
+    query("GET", "schemas/ids/*", SchemaRoutes::byId);
+    query(
+        "GET",
+        "schemas/ids/*/schema",
+        request -> Views.text(request, SchemaRoutes.withId(request)));
+    query("GET", "schemas/ids/*/subjects", SchemaRoutes::subjectsOfId);
+    query("GET", "schemas/ids/*/versions", SchemaRoutes::versionsOfId);
+
+    query("GET", "subjects", SchemaRoutes::subjects);
+    query("POST", "subjects/*", SubjectRoutes::lookUp);
+    change("DELETE", "subjects/*", SubjectRoutes::delete);
+    query("GET", "subjects/*/metadata", SubjectRoutes::withMetadata);
+    query("GET", "subjects/*/versions", SubjectRoutes::versions);
+    change("POST", "subjects/*/versions", SubjectRoutes::register);
+    query(
+        "GET",
+        "subjects/*/versions/*",
+        request -> Reply.of(Views.version(request, SubjectRoutes.version(request))));
+    change("DELETE", "subjects/*/versions/*", SubjectRoutes::deleteVersion);
+    query(
+        "GET",
+        "subjects/*/versions/*/schema",
+        request -> Views.text(request, SubjectRoutes.version(request)));
+    query("GET", "subjects/*/versions/*/referencedby", SubjectRoutes::referencedBy);
+    query("POST", "compatibility/subjects/*/versions", SubjectRoutes::compatibility);
+    query("POST", "compatibility/subjects/*/versions/*", SubjectRoutes::compatibility);
+
+    for (String scope : List.of("", "/*")) {
+      query("GET", "config" + scope, SettingRoutes::config);
+      change("PUT", "config" + scope, SettingRoutes::updateConfig);
+      change("DELETE", "config" + scope, SettingRoutes::deleteConfig);
+      query("GET", "mode" + scope, SettingRoutes::mode);
+      change("PUT", "mode" + scope, SettingRoutes::updateMode);
+      change("DELETE", "mode" + scope, SettingRoutes::deleteMode);
+    }
+  }
+
+  private void query(String method, String path, Function<Request, Reply> route) {
+    change(method, path, route.andThen(Change::none));
+  }
+
+  private void change(String method, String path, Function<Request, Change<Reply>> route) {
+    List<String> pattern = path.isEmpty() ? List.of() : List.of(path.split("/"));
+    routes.computeIfAbsent(pattern, unused -> new HashMap<>()).put(method, route);
+  }
+
+  /**
+   * Decides on a request. This may parse schemas, so it is not for an event loop.
+   *
+   * @param target the path and the query, percent-encoded
+   * @throws RegistryException if the request is refused
+   */
+  public Change<Reply> serve(
+      RegistryState state, Caller caller, String method, String target, byte[] body) {
+    Request request = new Request(state, caller, target, body);
+    for (var entry : routes.entrySet()) {
+      if (matches(entry.getKey(), request.path)) {
+        var route = entry.getValue().get(method.equals("HEAD") ? "GET" : method);
+        if (route == null) {
+          throw new RegistryException(RegistryException.BAD_METHOD, "HTTP 405 Method Not Allowed");
+        }
+        return route.apply(request);
+      }
+    }
+    throw new RegistryException(RegistryException.NO_ROUTE, "HTTP 404 Not Found");
+  }
+
+  private static boolean matches(List<String> pattern, List<String> path) {
+    return pattern.size() == path.size()
+        && IntStream.range(0, path.size())
+            .allMatch(i -> pattern.get(i).equals("*") || pattern.get(i).equals(path.get(i)));
+  }
+}

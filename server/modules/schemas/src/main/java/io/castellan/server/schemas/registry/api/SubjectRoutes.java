@@ -1,0 +1,125 @@
+package io.castellan.server.schemas.registry.api;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.schemas.registry.api.Caller.Operation;
+import io.castellan.server.schemas.registry.core.Change;
+import io.castellan.server.schemas.registry.core.Deletions;
+import io.castellan.server.schemas.registry.core.Json;
+import io.castellan.server.schemas.registry.core.Proposal;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.Version;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The routes of one subject. */
+final class SubjectRoutes {
+  private SubjectRoutes() {}
+
+  static Reply versions(Request request) {
+    String subject = request.subject(1, Operation.DESCRIBE);
+    List<Version> versions =
+        request.state.versions(subject).stream().filter(request::selects).toList();
+    if (versions.isEmpty()) {
+      throw RegistryException.noSubject(subject);
+    }
+    return Reply.list(request.page(versions.stream().map(Version::number)), Json::of);
+  }
+
+  static Version version(Request request) {
+    return request.state.require(
+        request.subject(1, Operation.DESCRIBE), request.version(3), request.flag("deleted"));
+  }
+
+  static Reply referencedBy(Request request) {
+    Stream<Integer> ids =
+        request.state.referrers(version(request)).stream()
+            .filter(request::selects)
+            .map(Version::id);
+    return Reply.list(request.page(ids.distinct().sorted()), Json::of);
+  }
+
+  /** Returns the latest version whose metadata has each {@code key} with its {@code value}. */
+  static Reply withMetadata(Request request) {
+    String subject = request.subject(1, Operation.DESCRIBE);
+    request.state.require(subject, -1, request.flag("deleted"));
+    List<String> keys = request.parameters("key");
+    List<String> values = request.parameters("value");
+    Predicate<Version> matches =
+        version ->
+            IntStream.range(0, Math.min(keys.size(), values.size()))
+                .allMatch(i -> values.get(i).equals(version.schema().property(keys.get(i))));
+    Version latest =
+        request.state.versions(subject).stream()
+            .filter(matches.and(request::selects))
+            .reduce((earlier, later) -> later)
+            .orElseThrow(
+                () -> new RegistryException(RegistryException.NO_SCHEMA, "Schema not found"));
+    return Reply.of(Views.version(request, latest));
+  }
+
+  static Reply lookUp(Request request) {
+    Proposal proposal = proposal(request, request.subject(1, Operation.DESCRIBE));
+    return Reply.of(Views.version(request, proposal.lookUp(request.flag("deleted"))));
+  }
+
+  static Change<Reply> register(Request request) {
+    Proposal proposal = proposal(request, request.subject(1, Operation.WRITE));
+    return proposal
+        .register()
+        .map(
+            version ->
+                // A client caches a schema that it gets here in place of the one that it has sent.
+                Reply.of(
+                    proposal.differsFrom(version)
+                        ? Views.version(request, version)
+                        : Json.object()
+                            .put("id", version.id())
+                            .put("version", version.number())
+                            .put("guid", version.guid().toString())));
+  }
+
+  static Reply compatibility(Request request) {
+    String subject = request.subject(2, Operation.DESCRIBE);
+    Proposal proposal = proposal(request, subject);
+    List<String> reasons;
+    if (request.path.size() == 4
+        || (request.version(4) < 0
+            && request.state.versions(subject).stream().allMatch(Version::deleted))) {
+      reasons = proposal.incompatibilities();
+    } else {
+      reasons =
+          proposal.incompatibilities(
+              List.of(request.state.require(subject, request.version(4), false)));
+    }
+    ObjectNode result = Json.object().put("is_compatible", reasons.isEmpty());
+    if (request.flag("verbose")) {
+      result.set("messages", Json.of(reasons));
+    }
+    return Reply.of(result);
+  }
+
+  /** A reference shows its schema in error messages, and keeps it from being deleted. */
+  private static Proposal proposal(Request request, String subject) {
+    Proposal proposal =
+        new Proposal(request.state, subject, request.body(), request.flag("normalize"));
+    proposal
+        .references()
+        .forEach(reference -> request.require(Operation.DESCRIBE, reference.subject()));
+    return proposal;
+  }
+
+  static Change<Reply> delete(Request request) {
+    return new Deletions(request.state)
+        .subject(request.subject(1, Operation.DELETE), request.flag("permanent"))
+        .map(numbers -> Reply.of(Json.of(numbers)));
+  }
+
+  static Change<Reply> deleteVersion(Request request) {
+    return new Deletions(request.state)
+        .version(
+            request.subject(1, Operation.DELETE), request.version(3), request.flag("permanent"))
+        .map(number -> Reply.of(Json.of(number)));
+  }
+}

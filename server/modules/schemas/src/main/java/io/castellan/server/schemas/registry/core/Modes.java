@@ -1,0 +1,96 @@
+package io.castellan.server.schemas.registry.core;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** The mode of a scope: a subject or a context. Modes are names, as a topic may hold newer ones. */
+public record Modes(RegistryState state) {
+  public static final String IMPORT = "IMPORT";
+
+  private static final String READWRITE = "READWRITE";
+  private static final String OVERRIDE = "READONLY_OVERRIDE";
+  private static final List<String> ALL = List.of(READWRITE, "READONLY", OVERRIDE, IMPORT);
+
+  /** Returns the scope's mode, or else the one that it inherits. */
+  public String effective(String scope) {
+    if (OVERRIDE.equals(stored(""))) {
+      return OVERRIDE;
+    }
+    String mode = READWRITE;
+    for (String source : List.of(Contexts.GLOBAL, Contexts.of(scope), scope)) {
+      if (!mode.equals(OVERRIDE)) {
+        mode = Objects.requireNonNullElse(stored(source), mode);
+      }
+    }
+    return mode;
+  }
+
+  /** Fails for a subject that has no mode of its own. */
+  public String own(String scope) {
+    String mode = Contexts.isContext(scope) ? effective(scope) : stored(scope);
+    if (mode == null) {
+      throw new RegistryException(
+          RegistryException.NO_MODE,
+          "Subject '" + scope + "' does not have subject-level mode configured");
+    }
+    return mode;
+  }
+
+  private @Nullable String stored(String scope) {
+    ObjectNode value = state.setting(key(scope));
+    return value == null ? null : value.path("mode").textValue();
+  }
+
+  void requireWritable(String scope) {
+    String mode = effective(scope);
+    if (!mode.equals(READWRITE) && !mode.equals(IMPORT)) {
+      throw new RegistryException(
+          RegistryException.NOT_PERMITTED,
+          (scope.isEmpty() ? "The registry" : "Subject " + scope) + " is in read-only mode");
+    }
+  }
+
+  /**
+   * Sets a scope's mode.
+   *
+   * @param force whether import may begin although the scope has schemas
+   */
+  public Change<String> update(String scope, String name, boolean force) {
+    String mode = name.toUpperCase(Locale.ROOT);
+    if (!ALL.contains(mode)) {
+      throw new RegistryException(
+          RegistryException.INVALID_MODE,
+          "Invalid mode. Valid values are " + String.join(", ", ALL));
+    }
+    if (mode.equals(IMPORT) && !force && !effective(scope).equals(IMPORT)) {
+      List<Version> versions = Contexts.isContext(scope) ? state.all() : state.versions(scope);
+      if (versions.stream().anyMatch(v -> !v.deleted() && Contexts.covers(scope, v.subject()))) {
+        throw new RegistryException(
+            RegistryException.NOT_PERMITTED,
+            "Cannot import since found existing subjects. To import beside them, add ?force=true");
+      }
+    }
+    ObjectNode stored = state.setting(key(scope));
+    ObjectNode value = stored == null ? Json.object() : stored.deepCopy();
+    if (!scope.isEmpty()) {
+      value.put("subject", scope);
+    }
+    return new Change<>(state.records(key(scope), value.put("mode", mode)), stored == null, mode);
+  }
+
+  /** Removes a scope's mode. The result is what it was. */
+  public Change<String> delete(String scope) {
+    String mode = Contexts.isContext(scope) ? effective(scope) : stored(scope);
+    if (mode == null) {
+      throw RegistryException.noSubject(scope);
+    }
+    return new Change<>(state.records(key(scope), null), false, mode);
+  }
+
+  static Key key(String scope) {
+    return new Key(Key.Type.MODE, scope, 0);
+  }
+}

@@ -1,0 +1,376 @@
+package io.castellan.server.schemas.registry.core;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.schemas.SchemaReference;
+import io.castellan.server.schemas.registry.core.Change.Entry;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What the records of the topic add up to. Thread-safe: each method is short and returns immutable
+ * values, so nobody holds the lock while parsing a schema.
+ */
+public final class RegistryState {
+  /** The heap of a version beyond its strings, with its entries in the indexes. */
+  private static final int VERSION_BYTES = 750;
+
+  /** The heap of a reference or another small entry, beyond its strings. */
+  private static final int ENTRY_BYTES = 300;
+
+  /** The heap of a JSON tree for each byte of its text. */
+  private static final int TREE_FACTOR = 16;
+
+  /** The versions that share a key, such as an id, in order of subject and version. */
+  private static final class Index<K> {
+    final Map<K, NavigableMap<Key, Version>> entries = new HashMap<>();
+
+    NavigableMap<Key, Version> get(K key) {
+      return entries.getOrDefault(key, Collections.emptyNavigableMap());
+    }
+
+    void update(K key, Key place, @Nullable Version version) {
+      NavigableMap<Key, Version> versions = entries.computeIfAbsent(key, k -> new TreeMap<>());
+      versions.compute(place, (k, old) -> version);
+      if (versions.isEmpty()) {
+        entries.remove(key);
+      }
+    }
+  }
+
+  private final Index<String> bySubject = new Index<>();
+  private final Index<Integer> byId = new Index<>();
+
+  /** By GUID, and also by digest where that differs. */
+  private final Index<UUID> byGuid = new Index<>();
+
+  private final Index<Key> byReference = new Index<>();
+
+  /** The values of CONFIG and MODE records, with any fields that this registry does not know. */
+  private final Map<Key, ObjectNode> settings = new HashMap<>();
+
+  /**
+   * The other ways in which the topic spells a key. Compaction compares bytes, so a change must be
+   * written under each of them, or an old value would return once a tombstone has expired.
+   */
+  private final Map<Key, Set<String>> spellings = new HashMap<>();
+
+  /** The keys whose latest value could not be read. They are never written. */
+  private final Set<Key> unreadable = new HashSet<>();
+
+  private int maxId;
+  private int versionCount;
+  private long bytes;
+
+  /** Creates an empty state that uses only ids above {@code maxId}. */
+  public RegistryState(int maxId) {
+    this.maxId = maxId;
+  }
+
+  /**
+   * Applies the next record of the topic.
+   *
+   * @param value null or, as Karapace writes it, empty for a tombstone
+   * @param foreign whether another registry wrote the record
+   * @return what is wrong with the record, or null
+   */
+  public synchronized @Nullable String apply(
+      byte[] keyBytes, byte @Nullable [] value, boolean foreign) {
+    Key key = null;
+    try {
+      key = Key.parse(keyBytes);
+      boolean tombstone = value == null || value.length == 0;
+      if (key.type() != Key.Type.NOOP && !Arrays.equals(keyBytes, key.bytes())) {
+        noteSpelling(key, new String(keyBytes, UTF_8), tombstone);
+      }
+      if (unreadable.remove(key)) {
+        bytes -= ENTRY_BYTES + size(key.subject());
+      }
+      if (value == null || tombstone) {
+        remove(key);
+        return null;
+      }
+      return key.type() == Key.Type.NOOP && !key.equals(Key.MAX_ID)
+          ? null
+          : put(key, Json.parse(value), foreign);
+    } catch (IllegalArgumentException e) {
+      if (key != null) {
+        // After compaction the earlier value is gone, and every node must have the same state.
+        remove(key);
+        unreadable.add(key);
+        bytes += ENTRY_BYTES + size(key.subject());
+      }
+      return e.getMessage();
+    }
+  }
+
+  private void noteSpelling(Key key, String spelling, boolean tombstone) {
+    Set<String> known = spellings.computeIfAbsent(key, k -> new TreeSet<>());
+    if (tombstone ? known.remove(spelling) : known.add(spelling)) {
+      bytes += (tombstone ? -1 : 1) * (ENTRY_BYTES + size(spelling));
+    }
+    if (known.isEmpty()) {
+      spellings.remove(key);
+    }
+  }
+
+  private @Nullable String put(Key key, ObjectNode value, boolean foreign) {
+    // Even a record that is otherwise unreadable keeps its id.
+    maxId = Math.max(maxId, value.path("id").asInt());
+    switch (key.type()) {
+      case SCHEMA -> {
+        return putVersion(Version.read(key, value, foreign));
+      }
+      case CONFIG, MODE -> {
+        remove(key);
+        settings.put(key, value);
+        bytes += size(key, value);
+      }
+      case DELETE_SUBJECT -> {
+        int last = Json.integer(value, "version");
+        versions(key.subject()).stream()
+            .filter(version -> version.number() <= last && !version.deleted())
+            .forEach(version -> replace(version.key(), version.asDeleted()));
+      }
+      case CLEAR_SUBJECT ->
+          all().stream()
+              .filter(
+                  version -> version.deleted() && Contexts.covers(key.subject(), version.subject()))
+              .forEach(version -> replace(version.key(), null));
+      case NOOP -> {}
+    }
+    return null;
+  }
+
+  private @Nullable String putVersion(Version version) {
+    replace(version.key(), null);
+    Version other = withId(Contexts.of(version.subject()), version.id(), any -> true);
+    replace(version.key(), version);
+    return other == null || other.schema().isSame(version.schema())
+        ? null
+        : "id %d also names another schema, in subject %s".formatted(other.id(), other.subject());
+  }
+
+  private void remove(Key key) {
+    ObjectNode setting = settings.remove(key);
+    if (setting != null) {
+      bytes -= size(key, setting);
+    } else if (key.type() == Key.Type.SCHEMA) {
+      replace(key, null);
+    }
+  }
+
+  private void replace(Key key, @Nullable Version version) {
+    Version old = bySubject.get(key.subject()).get(key);
+    if (old != null) {
+      index(key, old, false);
+    }
+    if (version != null) {
+      index(key, version, true);
+    }
+  }
+
+  private void index(Key key, Version version, boolean present) {
+    Version value = present ? version : null;
+    Schema schema = version.schema();
+    bySubject.update(version.subject(), key, value);
+    byId.update(version.id(), key, value);
+    byGuid.update(version.guid(), key, value);
+    byGuid.update(schema.digest, key, value);
+    long size = VERSION_BYTES + size(version.subject()) + size(version.otherFields());
+    size += size(schema.text) + size(schema.metadata) + size(schema.ruleSet);
+    for (SchemaReference reference : schema.referencesFrom(version.subject())) {
+      byReference.update(Key.schema(reference.subject(), reference.version()), key, value);
+      size += ENTRY_BYTES + size(reference.name()) + size(reference.subject());
+    }
+    versionCount += present ? 1 : -1;
+    bytes += present ? size : -size;
+  }
+
+  private static long size(Key key, ObjectNode setting) {
+    return ENTRY_BYTES + size(key.subject()) + (long) TREE_FACTOR * Json.bytes(setting).length;
+  }
+
+  /** A string takes two bytes for each character unless all are Latin-1. */
+  private static long size(@Nullable String text) {
+    for (int i = 0; text != null && i < text.length(); i++) {
+      if (text.charAt(i) > 0xff) {
+        return 2L * text.length();
+      }
+    }
+    return text == null ? 0 : text.length();
+  }
+
+  /**
+   * Returns the records that give a key a value, or remove it.
+   *
+   * @throws RegistryException if they would overwrite a record that could not be read
+   */
+  synchronized List<Entry> records(Key key, @Nullable ObjectNode value) {
+    if (unreadable.contains(key)) {
+      throw new RegistryException(
+          RegistryException.NOT_PERMITTED,
+          "The registry cannot read the stored record with the key "
+              + new String(key.bytes(), UTF_8)
+              + ", and does not overwrite it. Correct it, or remove it with a tombstone");
+    }
+    byte[] encoded = value == null ? null : Json.bytes(value);
+    List<Entry> records = new ArrayList<>();
+    for (String spelling : spellings.getOrDefault(key, Set.of())) {
+      records.add(new Entry(spelling.getBytes(UTF_8), encoded));
+    }
+    records.add(new Entry(key.bytes(), encoded));
+    return records;
+  }
+
+  /** Returns every version, soft-deleted ones too, in no order. */
+  public synchronized List<Version> all() {
+    List<Version> all = new ArrayList<>(versionCount);
+    bySubject.entries.values().forEach(versions -> all.addAll(versions.values()));
+    return all;
+  }
+
+  /** Returns a subject's versions in order, soft-deleted ones too. */
+  public synchronized List<Version> versions(String subject) {
+    return List.copyOf(bySubject.get(subject).values());
+  }
+
+  synchronized @Nullable Version version(String subject, int number) {
+    return bySubject.get(subject).get(Key.schema(subject, number));
+  }
+
+  /** Returns a subject's latest version, or null. */
+  synchronized @Nullable Version latest(String subject, boolean withDeleted) {
+    return first(
+        bySubject.get(subject).descendingMap(), version -> withDeleted || !version.deleted());
+  }
+
+  /**
+   * Returns a version, or with -1 the latest.
+   *
+   * @throws RegistryException if the subject or the version does not exist
+   */
+  public synchronized Version require(String subject, int number, boolean withDeleted) {
+    Version latest = latest(subject, withDeleted);
+    if (latest == null) {
+      throw RegistryException.noSubject(subject);
+    }
+    Version version = number < 0 ? latest : version(subject, number);
+    if (version == null || (version.deleted() && !withDeleted)) {
+      throw new RegistryException(
+          RegistryException.NO_VERSION, "Version " + number + " not found.");
+    }
+    return version;
+  }
+
+  /** Returns the number of a subject's next version. */
+  synchronized long nextVersion(String subject) {
+    Version latest = latest(subject, true);
+    long next = latest == null ? 1 : latest.number() + 1L;
+    while (unreadable.contains(Key.schema(subject, (int) next))) {
+      next++;
+    }
+    return next;
+  }
+
+  /** Returns the versions with an id, of every context. */
+  public synchronized List<Version> withId(int id) {
+    return List.copyOf(byId.get(id).values());
+  }
+
+  /** Returns the first version of a context that has an id and passes a quick test, or null. */
+  public synchronized @Nullable Version withId(String context, int id, Predicate<Version> test) {
+    return first(byId.get(id), version -> isIn(context, version) && test.test(version));
+  }
+
+  /** Returns the context in which a subject of this name has an id, or else the default one. */
+  public synchronized String contextOf(String name, int id) {
+    NavigableMap<Key, Version> uses = byId.get(id);
+    Key inDefault = uses.ceilingKey(Key.schema(name, 0));
+    if (inDefault != null && inDefault.subject().equals(name)) {
+      return "";
+    }
+    // The names with a context are those from ":." to ":/".
+    Version found =
+        first(
+            uses.subMap(Key.schema(":.", 0), Key.schema(":/", 0)),
+            version -> version.subject().equals(Contexts.of(version.subject()) + name));
+    return found == null ? "" : Contexts.of(found.subject());
+  }
+
+  /** Returns the first version that has a GUID and passes a quick test, or null. */
+  public synchronized @Nullable Version withGuid(UUID guid, Predicate<Version> test) {
+    return first(byGuid.get(guid), version -> version.guid().equals(guid) && test.test(version));
+  }
+
+  /** Returns a version of any subject in a context that has exactly this schema, or null. */
+  synchronized @Nullable Version withSchema(String context, Schema schema) {
+    return first(
+        byGuid.get(schema.digest),
+        version -> isIn(context, version) && version.schema().isSame(schema));
+  }
+
+  /** Returns a subject's latest version with exactly this schema that passes a test, or null. */
+  synchronized @Nullable Version inSubject(String subject, Schema schema, Predicate<Version> test) {
+    return first(
+        byGuid
+            .get(schema.digest)
+            .subMap(Key.schema(subject, 0), true, Key.schema(subject, Integer.MAX_VALUE), true)
+            .descendingMap(),
+        version -> test.test(version) && version.schema().isSame(schema));
+  }
+
+  /** Returns the versions that reference one, soft-deleted ones too. */
+  public synchronized List<Version> referrers(Version version) {
+    return List.copyOf(byReference.get(version.key()).values());
+  }
+
+  private static boolean isIn(String context, Version version) {
+    return Contexts.of(version.subject()).equals(context);
+  }
+
+  private static @Nullable Version first(Map<Key, Version> versions, Predicate<Version> test) {
+    for (Version version : versions.values()) {
+      if (test.test(version)) {
+        return version;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the value of a CONFIG or MODE record, which the caller must not change, or null. */
+  synchronized @Nullable ObjectNode setting(Key key) {
+    return settings.get(key);
+  }
+
+  /** Returns the highest id that any context has ever had. */
+  public synchronized int maxId() {
+    return maxId;
+  }
+
+  public synchronized int subjectCount() {
+    return bySubject.entries.size();
+  }
+
+  public synchronized int versionCount() {
+    return versionCount;
+  }
+
+  /** Returns an estimate of the heap that this state takes. */
+  public synchronized long bytes() {
+    return bytes;
+  }
+}

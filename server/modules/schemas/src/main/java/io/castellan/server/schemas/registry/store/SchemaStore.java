@@ -1,0 +1,207 @@
+package io.castellan.server.schemas.registry.store;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.logs.LogCluster;
+import io.castellan.server.schemas.registry.core.Change;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.RegistryState;
+import java.io.IOException;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The registry's state, and the way to change it. Thread-safe, with one caller of {@link #run}. */
+public final class SchemaStore implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(SchemaStore.class);
+
+  /** How long after a record of another program this registry refuses to write. */
+  private static final long FOREIGN_QUIET_MS = 30_000;
+
+  /** A failover takes a while, so only a longer failure is logged. */
+  private static final long WARNING_MS = 20_000;
+
+  private static final int MAX_BACKOFF_MS = 100;
+
+  private final SchemasTopic topic;
+  private final Follower follower;
+  private final String group;
+  private final StateBudget budget;
+  private final Clock clock;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile long refreshedMs;
+  private volatile boolean failing;
+
+  /**
+   * Creates a store that has read nothing yet.
+   *
+   * @param group the group that other registries of this topic join
+   * @param brokers returns the view of this node's broker, or null while that is down
+   */
+  public SchemaStore(
+      String topic,
+      String group,
+      Supplier<@Nullable LogCluster> brokers,
+      StateBudget budget,
+      Clock clock) {
+    this.topic = new SchemasTopic(topic, brokers);
+    this.follower = new Follower(this.topic, budget, clock);
+    this.group = group;
+    this.budget = budget;
+    this.clock = clock;
+    this.refreshedMs = clock.monotonicMs();
+  }
+
+  /** Returns the state as it is, or null until the topic has been loaded. */
+  public @Nullable RegistryState state() {
+    Follower.Snapshot snapshot = follower.snapshot();
+    return snapshot == null ? null : snapshot.state();
+  }
+
+  /** Brings the state up to date if that can be done quickly, and returns whether it is. */
+  public boolean trySync() {
+    return follower.trySync();
+  }
+
+  /** Returns whether the topic is loaded, and has been readable lately. */
+  public boolean isCurrent() {
+    return state() != null && !failing;
+  }
+
+  /** Returns the number of records that are unknown, unreadable or in conflict with another. */
+  public long skippedRecords() {
+    return follower.skippedRecords();
+  }
+
+  /** Loads or follows the topic, so that the state is recent should the leader fail. */
+  public void refresh() {
+    try {
+      follower.sync();
+      refreshedMs = clock.monotonicMs();
+      if (failing) {
+        failing = false;
+        log.info("The schema registry can read its topic again topic={}", topic.name);
+      }
+    } catch (IOException | RegistryException e) {
+      if (!failing && clock.monotonicMs() - refreshedMs > WARNING_MS) {
+        failing = true;
+        log.warn(
+            "The schema registry cannot read its topic, and serves only what it has loaded topic={} reason=[{}]",
+            topic.name,
+            e.getMessage());
+      }
+    }
+  }
+
+  /**
+   * Decides on the current state, and commits the decision. Blocks until this node's state has it.
+   *
+   * @param decide may be called several times
+   * @throws RegistryException from the decision, or if the topic is not usable by the deadline
+   */
+  public <T> T run(Function<RegistryState, Change<T>> decide, long deadlineMs) {
+    byte[] writeId = UUID.randomUUID().toString().getBytes(UTF_8);
+    follower.await(writeId);
+    Change<T> sent = null;
+    boolean checked = false;
+    String reason = "too many requests were waiting for it";
+    for (int failures = 0; sent != null || clock.monotonicMs() < deadlineMs; ) {
+      try {
+        Follower.Snapshot snapshot = follower.sync();
+        if (sent != null && follower.sawAwaitedWrite()) {
+          return sent.result();
+        } else if (sent != null && clock.monotonicMs() >= deadlineMs) {
+          break;
+        }
+        Change<T> change = decide.apply(snapshot.state());
+        if (change.records().isEmpty()) {
+          return change.result();
+        } else if (!snapshot.exists()) {
+          topic.create();
+          throw new IOException("it is being created");
+        }
+        checkWritable(change, checked);
+        checked = true;
+        if (snapshot.offset() == 0) {
+          // A leader that knows no conditional appends accepts this offset from anyone.
+          topic.append(0, List.of(Change.NOOP), "start".getBytes(UTF_8));
+        } else {
+          sent = change;
+          topic.append(snapshot.offset(), change.records(), writeId);
+        }
+      } catch (IOException e) {
+        reason = e.getMessage();
+        if (!backOff(++failures) || clock.monotonicMs() >= deadlineMs) {
+          break;
+        }
+      }
+    }
+    throw new RegistryException(
+        sent == null ? RegistryException.STORE_FAILED : RegistryException.STORE_TIMEOUT,
+        "The registry cannot use topic %s: %s%s"
+            .formatted(
+                topic.name, reason, sent == null ? "" : ". The change may still take effect"));
+  }
+
+  private void checkWritable(Change<?> change, boolean askedBrokers) throws IOException {
+    Long foreignMs = follower.foreignWriteMs();
+    if (foreignMs != null && clock.monotonicMs() - foreignMs < FOREIGN_QUIET_MS) {
+      throw anotherRegistry(
+          "has written to it in the last " + FOREIGN_QUIET_MS / 1000 + " seconds");
+    } else if (askedBrokers) {
+      return;
+    }
+    String host = topic.memberOf(group);
+    if (host != null) {
+      throw anotherRegistry("is a member of group " + group + ", from " + host.replace("/", ""));
+    }
+    String problem = topic.problem();
+    if (problem != null) {
+      throw new RegistryException(RegistryException.STORE_FAILED, problem);
+    }
+    long bytes = 0;
+    for (Change.Entry record : change.records()) {
+      bytes += record.value() == null ? 0 : record.value().length;
+    }
+    if (change.grows() && !budget.admitsNew(StateKind.SCHEMAS, bytes)) {
+      throw new RegistryException(
+          RegistryException.STORE_FAILED,
+          "The heap has no room for more schemas. Delete unused ones permanently, or raise -Xmx");
+    }
+  }
+
+  private RegistryException anotherRegistry(String evidence) {
+    return new RegistryException(
+        RegistryException.NOT_PERMITTED,
+        "This registry does not write to topic %s while another registry uses it, and one %s. Stop that registry"
+            .formatted(topic.name, evidence));
+  }
+
+  /** Waits for a random time, so that competing nodes take turns. Returns false once closed. */
+  private boolean backOff(int failures) {
+    try {
+      int delayMs = ThreadLocalRandom.current().nextInt(Math.min(MAX_BACKOFF_MS, 3 * failures));
+      return !closed.await(delayMs, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+    topic.close();
+    follower.close();
+  }
+}

@@ -1,0 +1,352 @@
+package io.castellan.server.schemas.registry.store;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.kafka.protocol.message.DescribeGroups;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.record.Compression;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.kafka.protocol.record.RecordHeader;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.logs.LogCluster;
+import io.castellan.server.schemas.registry.core.Change;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The Kafka requests of the registry. They block, and are not retried. Thread-safe. */
+final class SchemasTopic implements AutoCloseable {
+  /** Marks the records that Castellan has written. Its value identifies the request. */
+  static final String WRITER_HEADER = "castellan.write";
+
+  private static final Logger log = LoggerFactory.getLogger(SchemasTopic.class);
+  private static final String OFFSETS_TOPIC = "__consumer_offsets";
+  private static final int MAX_REPLICAS = 3;
+  private static final int LOOKUP_TIMEOUT_MS = 3_000;
+  private static final int TIMEOUT_MS = 10_000;
+  private static final int FETCH_BYTES = 1 << 20;
+
+  /** A larger batch is compressed, so that it fits the default {@code max.message.bytes}. */
+  private static final int MAX_PLAIN_BYTES = 512 << 10;
+
+  private static final int LAST_VERSION_BY_NAME = 12;
+  private static final byte TOPIC_RESOURCE = 2;
+  private static final long LATEST = -1;
+  private static final long EARLIEST = -2;
+
+  /** A request got no response in time. */
+  static final class Timeout extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    Timeout(String message) {
+      super(message);
+    }
+  }
+
+  final String name;
+  private final Supplier<@Nullable LogCluster> brokers;
+
+  /** Two connections, so that reads do not wait behind an append's replication. */
+  private final Connection reads = new Connection();
+
+  private final Connection writes = new Connection();
+
+  /**
+   * Creates a client that connects on first use.
+   *
+   * @param brokers returns the view of this node's broker, or null while that is down
+   */
+  SchemasTopic(String name, Supplier<@Nullable LogCluster> brokers) {
+    this.name = name;
+    this.brokers = brokers;
+  }
+
+  private LogCluster cluster() throws IOException {
+    LogCluster cluster = brokers.get();
+    if (cluster == null || cluster.liveBrokers().isEmpty()) {
+      throw new IOException("this node's broker has not joined its cluster");
+    }
+    return cluster;
+  }
+
+  /** Returns the topic's id, or "" if it does not exist. */
+  String id() throws IOException {
+    return cluster().topicId(name);
+  }
+
+  private int leader() throws IOException {
+    List<LogCluster.Placement> partitions = cluster().partitions(name);
+    if (partitions.isEmpty() || partitions.get(0).leader() < 0) {
+      throw new IOException("its partition has no leader");
+    }
+    return partitions.get(0).leader();
+  }
+
+  /** Creates the topic with up to three replicas, unless it exists. */
+  void create() throws IOException {
+    LogCluster cluster = cluster();
+    List<Integer> replicas =
+        Stream.concat(Stream.of(cluster.brokerId()), cluster.liveBrokers().stream().sorted())
+            .distinct()
+            .limit(MAX_REPLICAS)
+            .toList();
+    // The fsync keeps a power failure from freeing an id that records already carry.
+    Map<String, String> config =
+        Map.of(
+            "cleanup.policy", "compact",
+            "flush.messages", "1",
+            "min.insync.replicas", Integer.toString((replicas.size() + 1) / 2),
+            "unclean.leader.election.enable", "false");
+    if (await(cluster.createTopic(name, List.of(replicas), config), TIMEOUT_MS)) {
+      log.info("Created the schema registry's topic topic={} replicas={}", name, replicas);
+    }
+  }
+
+  /**
+   * Returns the high watermark and the leader's epoch. Unlike a fetch, this fails while a new
+   * leader's high watermark is behind its predecessor's (KIP-207).
+   */
+  ListOffsets.Response.PartitionResponse end() throws IOException {
+    return offset(LATEST);
+  }
+
+  long start() throws IOException {
+    return offset(EARLIEST).offset();
+  }
+
+  private ListOffsets.Response.PartitionResponse offset(long timestamp) throws IOException {
+    var partition = new ListOffsets.Request.Partition(0, -1, timestamp, 1);
+    var topics = List.of(new ListOffsets.Request.Topic(name, List.of(partition)));
+    var call =
+        KafkaCall.of(
+                new ListOffsets.Request(-1, (byte) 0, topics, LOOKUP_TIMEOUT_MS),
+                ListOffsets.Response.class)
+            .since(5)
+            .map(response -> response.topics().get(0).partitions().get(0));
+    var found = reads.send(leader(), call, LOOKUP_TIMEOUT_MS);
+    check(found.errorCode());
+    return found;
+  }
+
+  /** Returns the offset at which the records of a leader epoch, and those before it, end. */
+  long endOfEpoch(int epoch) throws IOException {
+    var partition = new OffsetForLeaderEpoch.Request.OffsetForLeaderPartition(0, -1, epoch);
+    var topics =
+        List.of(new OffsetForLeaderEpoch.Request.OffsetForLeaderTopic(name, List.of(partition)));
+    var call =
+        KafkaCall.of(
+                new OffsetForLeaderEpoch.Request(-1, topics), OffsetForLeaderEpoch.Response.class)
+            .map(response -> response.topics().get(0).partitions().get(0));
+    var found = reads.send(leader(), call, LOOKUP_TIMEOUT_MS);
+    check(found.errorCode());
+    return found.endOffset();
+  }
+
+  /** Returns batches from an offset, or null if the log no longer has that offset. */
+  @Nullable ByteBuf fetch(long offset) throws IOException {
+    record Fetched(short errorCode, byte[] batches) {}
+    var partition =
+        new Fetch.Request.Partition(0, -1, offset, -1, -1, FETCH_BYTES, Uuid.ZERO, Long.MAX_VALUE);
+    var request =
+        new Fetch.Request(
+            null,
+            -1,
+            new Fetch.Request.ReplicaState(-1, -1),
+            /* maxWaitMs= */ 0,
+            /* minBytes= */ 0,
+            FETCH_BYTES,
+            /* isolationLevel= */ (byte) 0,
+            /* sessionId= */ 0,
+            /* sessionEpoch= */ -1,
+            List.of(new Fetch.Request.Topic(name, Uuid.ZERO, List.of(partition))),
+            List.of(),
+            "");
+    var call =
+        KafkaCall.of(request, Fetch.Response.class)
+            .versions(4, LAST_VERSION_BY_NAME)
+            .map(response -> response.responses().get(0).partitions().get(0))
+            .map(
+                data ->
+                    new Fetched(
+                        data.errorCode(),
+                        data.records() instanceof BufferedRecords records
+                            ? ByteBufUtil.getBytes(records.buffer())
+                            : new byte[0]));
+    Fetched fetched = reads.send(leader(), call, TIMEOUT_MS);
+    if (ErrorCode.forCode(fetched.errorCode()) == ErrorCode.OFFSET_OUT_OF_RANGE) {
+      return null;
+    }
+    check(fetched.errorCode());
+    return Unpooled.wrappedBuffer(fetched.batches());
+  }
+
+  /**
+   * Appends a batch if the log ends at an offset, and returns once it is committed.
+   *
+   * @throws IOException if the batch was refused, or if that is not known
+   * @throws RegistryException if another attempt would be refused too
+   */
+  void append(long offset, List<Change.Entry> records, byte[] writeId) throws IOException {
+    ByteBuf batch = encode(offset, records, writeId, Compression.NONE);
+    if (batch.readableBytes() > MAX_PLAIN_BYTES) {
+      batch = encode(offset, records, writeId, Compression.GZIP);
+    }
+    var data = List.of(new Produce.Request.PartitionProduceData(0, RecordsPayload.of(batch)));
+    var topics = List.of(new Produce.Request.TopicProduceData(name, Uuid.ZERO, data));
+    var call =
+        KafkaCall.of(
+                new Produce.Request(null, (short) -1, TIMEOUT_MS, topics), Produce.Response.class)
+            .versions(3, LAST_VERSION_BY_NAME)
+            .map(response -> response.responses().get(0).partitionResponses().get(0));
+    int leader = leader();
+    var response = writes.send(leader, call, TIMEOUT_MS);
+    switch (ErrorCode.forCode(response.errorCode())) {
+      case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
+          throw new RegistryException(
+              RegistryException.TOO_LARGE, "The schema exceeds max.message.bytes of topic " + name);
+      // Apache Kafka refuses a batch whose base offset is not 0.
+      case INVALID_RECORD ->
+          throw new RegistryException(
+              RegistryException.STORE_FAILED,
+              "Broker %d, which leads topic %s, refused the write (%s). The leader must be a Castellan broker of this version or later"
+                  .formatted(leader, name, response.errorMessage()));
+      case OFFSET_OUT_OF_RANGE -> throw new IOException("other writes to it came first");
+      default -> check(response.errorCode());
+    }
+  }
+
+  private static ByteBuf encode(
+      long offset, List<Change.Entry> records, byte[] writeId, Compression compression) {
+    ByteBuf batch = Unpooled.buffer();
+    RecordBatchBuilder builder =
+        new RecordBatchBuilder(batch).compression(compression).baseOffset(offset);
+    List<RecordHeader> headers = List.of(new RecordHeader(WRITER_HEADER, writeId));
+    long nowMs = Clock.SYSTEM.wallClockMs();
+    records.forEach(record -> builder.append(nowMs, record.key(), record.value(), headers));
+    builder.finish();
+    return batch;
+  }
+
+  /** Returns why the topic would lose schemas, or null. */
+  @Nullable String problem() throws IOException {
+    var resource =
+        new DescribeConfigs.Request.Resource(TOPIC_RESOURCE, name, List.of("cleanup.policy"));
+    var call =
+        KafkaCall.of(
+                new DescribeConfigs.Request(List.of(resource), false, false),
+                DescribeConfigs.Response.class)
+            .map(response -> response.results().get(0));
+    var result = writes.send(leader(), call, LOOKUP_TIMEOUT_MS);
+    check(result.errorCode());
+    String policy = result.configs().get(0).value();
+    if (cluster().partitions(name).size() > 1) {
+      return "Topic " + name + " has several partitions, but the registry needs exactly one";
+    }
+    return "compact".equals(policy)
+        ? null
+        : "Topic %s has cleanup.policy=%s, which would delete schemas. Set it to compact"
+            .formatted(name, policy);
+  }
+
+  /**
+   * Returns the host of a member of the group in which other registries elect a writer, or null.
+   */
+  @Nullable String memberOf(String group) throws IOException {
+    List<LogCluster.Placement> partitions = cluster().partitions(OFFSETS_TOPIC);
+    // FindCoordinator would create the offsets topic. Without a coordinator there are no members.
+    int coordinator =
+        partitions.isEmpty()
+            ? -1
+            : partitions.get(Math.abs(group.hashCode() % partitions.size())).leader();
+    if (coordinator < 0) {
+      return null;
+    }
+    var call =
+        KafkaCall.of(
+                new DescribeGroups.Request(List.of(group), false), DescribeGroups.Response.class)
+            .map(response -> response.groups().get(0));
+    var found = writes.send(coordinator, call, LOOKUP_TIMEOUT_MS);
+    if (ErrorCode.forCode(found.errorCode()) != ErrorCode.GROUP_ID_NOT_FOUND) {
+      check(found.errorCode());
+    }
+    return found.members().isEmpty() || found.protocolType().equals("consumer")
+        ? null
+        : found.members().get(0).clientHost();
+  }
+
+  private static void check(short errorCode) throws IOException {
+    ErrorCode error = ErrorCode.forCode(errorCode);
+    if (error == ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        || error == ErrorCode.GROUP_AUTHORIZATION_FAILED) {
+      throw new IOException(error + ". Add the brokers' own user to super.users");
+    } else if (error != ErrorCode.NONE) {
+      throw new IOException(error.toString());
+    }
+  }
+
+  private static <T> T await(CompletableFuture<T> result, int timeoutMs) throws IOException {
+    try {
+      return result.get(timeoutMs, TimeUnit.MILLISECONDS);
+    } catch (ExecutionException e) {
+      throw new IOException(Objects.requireNonNullElse(e.getCause(), e).getMessage(), e);
+    } catch (TimeoutException e) {
+      throw new Timeout("a broker did not respond within " + timeoutMs + " ms");
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("the registry is shutting down");
+    }
+  }
+
+  @Override
+  public void close() {
+    reads.close();
+    writes.close();
+  }
+
+  /** The clients of the brokers in use. A failure closes them all, whatever has caused it. */
+  private final class Connection {
+    private final Map<Integer, LogCluster.Client> clients = new HashMap<>();
+
+    <T> T send(int brokerId, KafkaCall<?, T> call, int timeoutMs) throws IOException {
+      try {
+        return await(client(brokerId).send(call), timeoutMs);
+      } catch (IOException e) {
+        close();
+        throw e;
+      }
+    }
+
+    private synchronized LogCluster.Client client(int brokerId) throws IOException {
+      LogCluster cluster = cluster();
+      return clients.computeIfAbsent(brokerId, cluster::conditionalClient);
+    }
+
+    synchronized void close() {
+      clients.values().forEach(LogCluster.Client::close);
+      clients.clear();
+    }
+  }
+}

@@ -1,0 +1,138 @@
+package io.castellan.server.schemas.registry.api;
+
+import static io.castellan.server.schemas.registry.api.MemoryRegistry.avro;
+import static io.castellan.server.schemas.registry.api.MemoryRegistry.request;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import org.junit.jupiter.api.Test;
+
+/** The records of {@code _schemas}, which other registries also read and write. */
+class SchemasTopicFormatTest {
+  private static final String KEY = "{'keytype':'SCHEMA','subject':'s','version':1,'magic':1}";
+  private static final String VALUE =
+      "{'subject':'s','version':1,'id':7,'schema':'\\'int\\'','deleted':false}";
+  private static final String LONG = request("'long'", "");
+
+  private final MemoryRegistry registry = new MemoryRegistry();
+
+  @Test
+  void recordsAreConfluents() {
+    registry.register("s", request("'int'", ""));
+    registry.call("PUT /config", "{'compatibility':'FULL'}");
+    registry.call("PUT /mode/s", "{'mode':'READWRITE'}");
+    registry.call("DELETE /subjects/s");
+    registry.call("DELETE /subjects/s?permanent=true");
+    assertEquals(
+        List.of(
+            KEY + " " + VALUE.replace('7', '1'),
+            "{'keytype':'CONFIG','subject':null,'magic':0} {'compatibilityLevel':'FULL'}",
+            "{'keytype':'MODE','subject':'s','magic':0} {'subject':'s','mode':'READWRITE'}",
+            "{'keytype':'DELETE_SUBJECT','subject':'s','magic':0} {'subject':'s','version':1}",
+            "{'keytype':'MODE','subject':'s','magic':0} null",
+            "{'keytype':'NOOP','subject':'__castellan_max_id','magic':0} {'id':1}",
+            KEY + " null"),
+        registry.records());
+  }
+
+  @Test
+  void anotherRegistrysSchemasKeepTheirIdsInAnySpelling() {
+    String sorted = "{'a':2,'b':1,'type':'string'}";
+    registry.foreign("{'keytype':'NOOP','magic':0}", null);
+    registry.foreign(KEY, request(sorted, ",'subject':'s','version':1,'id':7"));
+    assertEquals("7", registry.register("s", request("{'type':'string','b':1,'a':2}", "")));
+    assertEquals(sorted, registry.call("GET /schemas/ids/7/schema"));
+    assertEquals("8", registry.register("t", avro()));
+    registry.foreign(KEY, "");
+    assertEquals("['t']", registry.call("GET /subjects?deleted=true"));
+    assertEquals(List.of(), registry.problems);
+  }
+
+  @Test
+  void deletionAlsoRemovesAKeyInAnotherSpelling() {
+    registry.foreign("{'subject':'s','version':1,'magic':0,'keytype':'SCHEMA'}", VALUE);
+    registry.call("DELETE /subjects/s/versions/1");
+    registry.compactAndRestart();
+    assertEquals("1", registry.call("DELETE /subjects/s/versions/1?permanent=true"));
+    registry.compactAndRestart();
+    assertEquals("[]", registry.call("GET /subjects?deleted=true"));
+  }
+
+  @Test
+  void rewrittenRecordsKeepUnknownFields() {
+    String guid = "11111111-2222-3333-4444-555555555555";
+    registry.foreign(
+        KEY, VALUE.replace("false", "false,'guid':'" + guid + "','schemaTags':[{'a':1}]"));
+    registry.foreign("{'keytype':'CONFIG','subject':null,'magic':0}", "{'future':[1]}");
+    registry.call("PUT /config", "{'compatibility':'NONE'}");
+    registry.call("DELETE /subjects/s/versions/1");
+    registry.compactAndRestart();
+    assertTrue(registry.records().get(0).endsWith("{'future':[1],'compatibilityLevel':'NONE'}"));
+    assertTrue(registry.records().get(1).endsWith("'deleted':true,'schemaTags':[{'a':1}]}"));
+    assertEquals(guid, registry.field("/guid", "GET /schemas/guids/" + guid, ""));
+  }
+
+  @Test
+  void unreadableRecordsAreReportedAndNeverOverwritten() {
+    registry.foreign("{'keytype':'ASSOC','resourceName':'orders','magic':0}", "{}");
+    registry.foreign("garbage", "garbage");
+    registry.foreign(KEY, "{'id':7,'schema':{}}");
+    registry.foreign("{'keytype':'CONFIG','subject':'t','magic':0}", "[");
+    assertEquals(4, registry.problems.size(), registry.problems::toString);
+    assertEquals("8", registry.register("s", LONG));
+    assertEquals("[2]", registry.call("GET /subjects/s/versions"));
+    assertEquals("error 42205", registry.call("PUT /config/t", "{'compatibility':'NONE'}"));
+    registry.foreign("{'keytype':'CONFIG','subject':'t','magic':0}", null);
+    assertEquals(
+        "{'compatibility':'NONE'}", registry.call("PUT /config/t", "{'compatibility':'NONE'}"));
+  }
+
+  @Test
+  void schemaOfAnUnknownTypeIsServed() {
+    registry.foreign(KEY, "{'id':7,'schemaType':'XML','schema':'<a/>'}");
+    assertEquals("XML", registry.field("/schemaType", "GET /schemas/ids/7", ""));
+    assertEquals("error 42201", registry.register("s", LONG));
+  }
+
+  @Test
+  void clearedSubjectMakesRoomForImportedIds() {
+    registry.foreign(KEY, VALUE.replace("false", "true"));
+    registry.foreign("{'keytype':'CLEAR_SUBJECT','subject':null,'magic':0}", "{'subject':null}");
+    registry.foreign(KEY.replace("'s'", "'t'"), VALUE.replace("int", "long"));
+    assertEquals("'long'", registry.call("GET /schemas/ids/7/schema"));
+    assertEquals(List.of(), registry.problems);
+    registry.foreign(KEY, VALUE);
+    assertEquals(List.of("id 7 also names another schema, in subject t"), registry.problems);
+  }
+
+  @Test
+  void compactionNeverChangesTheStateNorFreesAnId() {
+    Random random = new Random(1);
+    Map<String, String> schemas = new HashMap<>();
+    for (int step = 0; step < 1500; step++) {
+      String subject = "s" + random.nextInt(3);
+      String permanent = "?permanent=" + random.nextBoolean();
+      switch (random.nextInt(6)) {
+        case 0, 1 -> {
+          String schema = avro("f" + random.nextInt(12));
+          assertEquals(
+              schema, schemas.computeIfAbsent(registry.register(subject, schema), id -> schema));
+        }
+        case 2 -> registry.call("DELETE /subjects/" + subject + permanent);
+        case 3, 4 ->
+            registry.call(
+                "DELETE /subjects/" + subject + "/versions/" + (1 + random.nextInt(4)) + permanent);
+        default -> {
+          String before = registry.call("GET /schemas?deleted=true") + registry.state.bytes();
+          registry.compactAndRestart();
+          assertEquals(before, registry.call("GET /schemas?deleted=true") + registry.state.bytes());
+        }
+      }
+    }
+    assertTrue(schemas.size() > 12, "ids were retired");
+  }
+}

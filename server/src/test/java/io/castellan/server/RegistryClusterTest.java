@@ -1,0 +1,116 @@
+package io.castellan.server;
+
+import static io.castellan.server.amqp.AmqpTestCluster.await;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.apache.kafka.clients.admin.Admin;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The schema registry on the nodes of a cluster with {@code process.roles}. */
+@Tag("slow")
+class RegistryClusterTest {
+  @TempDir Path directory;
+
+  private final Map<Integer, RegistryClient> nodes = new ConcurrentHashMap<>();
+  private final Map<Integer, String> names = new ConcurrentHashMap<>();
+
+  @Test
+  void idsAreUniqueAndKeptWhileEveryNodeWritesAndTheLeaderDies() throws Exception {
+    ExecutorService writers = Executors.newCachedThreadPool();
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 0)) {
+      Map<String, String> fast =
+          Map.of("broker.session.timeout.ms", "3000", "broker.heartbeat.interval.ms", "300");
+      cluster.define(0, "controller", fast);
+      for (int id = 1; id <= 3; id++) {
+        int port = FreePorts.free();
+        cluster
+            .define(id, "broker", fast)
+            .put("castellan.schema.registry.listener", "127.0.0.1:" + port);
+        nodes.put(id, RegistryClient.of(port));
+      }
+      for (int id = 0; id <= 3; id++) {
+        cluster.format(id, "-t", "MkU3OEVBNTcwNTJENDM2Qk");
+      }
+      cluster.start(0, 1, 2, 3);
+      try (Admin admin = cluster.admin()) {
+        await("three brokers", () -> admin.describeCluster().nodes().get().size() == 3);
+      }
+      // The node that creates the topic leads it.
+      assertEquals(1, node(1).id("first", "First"));
+      for (int id = 2; id <= 3; id++) {
+        RegistryClient other = node(id);
+        await("the topic's metadata", () -> other.get("/subjects").contains("first"));
+      }
+      awaitAll(writers, () -> write(1, 2, "A"), () -> write(2, 3, "B"), () -> write(3, 1, "C"));
+      assertEquals(61, names.keySet().stream().mapToInt(id -> id).max().orElseThrow());
+
+      awaitAll(
+          writers,
+          () -> write(2, 3, "D"),
+          () -> write(3, 2, "E"),
+          () -> {
+            await("some writes", () -> names.size() > 65);
+            cluster.kill(1);
+            return null;
+          });
+
+      cluster.start(1);
+      assertEquals(100, names.size());
+      await("the restarted node", () -> node(1).get("/subjects").contains("E19"));
+      names.forEach((id, name) -> assertHas(node(1), id, name));
+    } finally {
+      writers.shutdownNow();
+    }
+  }
+
+  private RegistryClient node(int id) {
+    return requireNonNull(nodes.get(id));
+  }
+
+  /** Registers schemas on one node, and reads each from another at once. */
+  private @Nullable Void write(int writer, int reader, String prefix) {
+    for (int i = 0; i < 20; i++) {
+      String name = prefix + i;
+      int id = node(writer).id(name, name);
+      assertNull(names.put(id, name), "id " + id + " was given twice");
+      assertHas(node(reader), id, name);
+    }
+    return null;
+  }
+
+  private static void assertHas(RegistryClient node, int id, String name) {
+    HttpResponse<String> response = node.send("GET", "/schemas/ids/" + id + "/schema", "");
+    for (int retry = 0; retry < 6 && response.statusCode() == 500; retry++) {
+      response = node.send("GET", "/schemas/ids/" + id + "/schema", "");
+    }
+    assertTrue(response.body().contains('"' + name + '"'), response.body());
+  }
+
+  @SafeVarargs
+  private static void awaitAll(ExecutorService threads, Callable<@Nullable Void>... tasks)
+      throws Exception {
+    List<Future<@Nullable Void>> running = new ArrayList<>();
+    for (Callable<@Nullable Void> task : tasks) {
+      running.add(threads.submit(task));
+    }
+    for (Future<@Nullable Void> task : running) {
+      task.get();
+    }
+  }
+}

@@ -1,0 +1,304 @@
+package io.castellan.server;
+
+import static io.castellan.server.amqp.AmqpTestCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.message.FindCoordinator;
+import io.castellan.kafka.protocol.message.JoinGroup;
+import io.castellan.kafka.protocol.message.LeaveGroup;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.SchemaRegistryConfig;
+import io.castellan.server.config.ZooCfg;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateKind;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.logs.LogCluster;
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.server.schemas.registry.core.Json;
+import io.castellan.server.tls.TestKeyStoreGenerator;
+import java.net.http.HttpClient;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.security.KeyStore;
+import java.util.Base64;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManagerFactory;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The schema registry of a single node in ZooKeeper mode. */
+class RegistryNodeTest {
+  private static final String LISTENER = SchemaRegistryConfig.LISTENER;
+  private static final String KEY =
+      "{\"keytype\":\"SCHEMA\",\"subject\":\"old\",\"version\":1,\"magic\":1}";
+  private static final String VALUE =
+      "{\"subject\":\"old\",\"version\":1,\"id\":41,\"schema\":\"\\\"int\\\"\"}";
+
+  private final int zooKeeperPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
+  private final int port = FreePorts.free();
+  private final RegistryClient registry = RegistryClient.of(port);
+  private final Map<String, Object> client = Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort);
+  private final Map<String, String> config = new HashMap<>(Map.of(LISTENER, "127.0.0.1:" + port));
+
+  @TempDir Path directory;
+
+  private Node start() throws Exception {
+    config.putIfAbsent("listeners", "PLAINTEXT://127.0.0.1:" + kafkaPort);
+    config.put("zookeeper.connect", "127.0.0.1:" + zooKeeperPort);
+    config.put("log.dirs", directory.resolve("logs").toString());
+    config.put("offsets.topic.replication.factor", "1");
+    config.put("offsets.topic.num.partitions", "3");
+    config.put("group.initial.rebalance.delay.ms", "0");
+    return Node.start(
+        ZooCfg.of(
+            Map.of(
+                "dataDir",
+                directory.resolve("zk").toString(),
+                "clientPort",
+                Integer.toString(zooKeeperPort),
+                "clientPortAddress",
+                "127.0.0.1",
+                "admin.enableServer",
+                "false"),
+            Map.of()),
+        BrokerConfig.of(config));
+  }
+
+  private static LogCluster cluster(Node node) {
+    return Objects.requireNonNull(node.broker()).logCluster();
+  }
+
+  private void produce(String key, String value) throws Exception {
+    try (var producer =
+        new KafkaProducer<>(client, new StringSerializer(), new StringSerializer())) {
+      producer.send(new ProducerRecord<>("_schemas", key, value)).get();
+    }
+  }
+
+  private static void assertRefused(int code, String reason, JsonNode response) {
+    assertEquals(code, response.path("error_code").asInt(), response::toString);
+    assertTrue(response.path("message").asText().contains(reason), response::toString);
+  }
+
+  @Test
+  void servesGoodRequestsAndRefusesBadOnes() throws Exception {
+    try (Node node = start()) {
+      assertTrue(node.startupSummary().contains("The schema registry is at " + registry.url()));
+      assertEquals("[]", registry.get("/subjects"));
+      assertEquals(1, registry.id("a", "A"));
+      assertEquals(2, registry.id("b", "B"));
+      assertEquals("[\"a\",\"b\"]", registry.get("/subjects"));
+      HttpResponse<String> missing = registry.send("GET", "/schemas/ids/3", "");
+      assertEquals(404, missing.statusCode());
+      assertEquals("{\"error_code\":40403,\"message\":\"Schema 3 not found\"}", missing.body());
+      assertEquals(
+          List.of("application/vnd.schemaregistry.v1+json"),
+          missing.headers().allValues("Content-Type"));
+      assertRefused(
+          40301,
+          "another site",
+          registry.with("Origin", "http://other.invalid").register("c", "C"));
+      assertEquals(
+          400, registry.send("POST", "/subjects/c/versions", "[".repeat(1 << 20)).statusCode());
+
+      // With its escaped quotes, this schema's record is beyond max.message.bytes.
+      String doc = "\\\"".repeat(500_000);
+      String large =
+          Json.object().put("schema", "{\"type\":\"int\",\"x\":\"" + doc + "\"}").toString();
+      assertEquals(200, registry.send("POST", "/subjects/large/versions", large).statusCode());
+      assertTrue(registry.get("/schemas/ids/3/schema").contains(doc));
+
+      String metrics =
+          PrometheusExposition.scrape(List.of(Objects.requireNonNull(node.broker()).metrics()))
+              .text();
+      assertTrue(metrics.contains("castellan_schema_registry_subjects 3"), metrics);
+      assertTrue(StateBudget.PROCESS.used(StateKind.SCHEMAS) > doc.length());
+    }
+    assertEquals(0, StateBudget.PROCESS.used(StateKind.SCHEMAS));
+  }
+
+  @Test
+  @Tag("slow")
+  @SuppressWarnings("try")
+  void takesOverATopicOnceTheOtherRegistryHasStopped() throws Exception {
+    try (Node node = start();
+        Admin admin = Admin.create(client)) {
+      admin.createTopics(List.of(new NewTopic("_schemas", 1, (short) 1))).all().get();
+      await("the topic", () -> !cluster(node).partitions("_schemas").isEmpty());
+      assertRefused(50001, "cleanup.policy=delete", registry.register("new", "N"));
+      cluster(node).configure("_schemas", Map.of("cleanup.policy", "compact")).get();
+
+      produce(KEY, VALUE);
+      assertEquals("\"int\"", registry.get("/schemas/ids/41/schema"));
+      assertRefused(42205, "has written to it", registry.register("new", "N"));
+    }
+    try (Node node = start();
+        LogCluster.Client other = cluster(node).client(cluster(node).brokerId())) {
+      String member = joinAsRegistry(other);
+      assertRefused(42205, "member of group schema-registry", registry.register("new", "N"));
+      other
+          .send(
+              KafkaCall.of(
+                      new LeaveGroup.Request("schema-registry", member, List.of()),
+                      LeaveGroup.Response.class)
+                  .versions(0, 2))
+          .get();
+      assertEquals(42, registry.id("new", "N"));
+
+      try (Admin admin = Admin.create(client)) {
+        admin.deleteTopics(List.of("_schemas")).all().get();
+      }
+      await("the schemas to go", () -> registry.get("/subjects").equals("[]"));
+      assertEquals(43, registry.id("new", "M"));
+    }
+  }
+
+  private static String joinAsRegistry(LogCluster.Client broker) throws Exception {
+    var find = new FindCoordinator.Request("schema-registry", (byte) 0, List.of());
+    await(
+        "the coordinator",
+        () ->
+            broker
+                    .send(KafkaCall.of(find, FindCoordinator.Response.class).versions(0, 3))
+                    .get()
+                    .errorCode()
+                == 0);
+    var protocols = List.of(new JoinGroup.Request.Protocol("v0", Bytes.EMPTY));
+    var join =
+        new JoinGroup.Request("schema-registry", 60_000, 60_000, "", null, "sr", protocols, null);
+    String[] member = {""};
+    await(
+        "the group",
+        () -> {
+          var joined =
+              broker.send(KafkaCall.of(join, JoinGroup.Response.class).versions(2, 3)).get();
+          member[0] = joined.memberId();
+          return joined.errorCode() == 0;
+        });
+    return member[0];
+  }
+
+  @Test
+  @Tag("slow")
+  @SuppressWarnings("try")
+  void securedClusterNeedsAKafkaLoginAndAppliesAcls() throws Exception {
+    Path keys =
+        TestKeyStoreGenerator.make(directory.resolve("keys.p12"), "CN=carol", "ip:127.0.0.1");
+    config.put(
+        "listeners",
+        "PLAINTEXT://127.0.0.1:%d,SASL_PLAINTEXT://127.0.0.1:%d"
+            .formatted(kafkaPort, FreePorts.free()));
+    config.put("sasl.enabled.mechanisms", "GSSAPI");
+    String refusal = assertThrows(ConfigException.class, this::start).toString();
+    assertTrue(refusal.contains("nobody could log in"), refusal);
+
+    String mechanism = "listener.name.sasl_plaintext.%s.sasl.jaas.config";
+    config.put("sasl.enabled.mechanisms", "PLAIN,SCRAM-SHA-256,OAUTHBEARER");
+    config.put(mechanism.formatted("plain"), "PlainLoginModule required user_alice=\"a:1\";");
+    config.put(mechanism.formatted("scram-sha-256"), "ScramLoginModule required;");
+    config.put(mechanism.formatted("oauthbearer"), "OAuthBearerLoginModule required;");
+    config.put("castellan.initial.scram.users", "bob=b");
+    config.put("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
+    config.put("super.users", "User:ANONYMOUS;User:bob");
+    config.put(LISTENER, "https://127.0.0.1:" + port);
+    config.put("listener.name.registry.ssl.client.auth", "requested");
+    config.put("listener.name.registry.ssl.principal.mapping.rules", "RULE:CN=(.*)/$1/");
+    for (String store : List.of("keystore", "truststore")) {
+      config.put("listener.name.registry.ssl." + store + ".location", keys.toString());
+      config.put(
+          "listener.name.registry.ssl." + store + ".password", TestKeyStoreGenerator.PASSWORD);
+    }
+    assertEquals(List.of(), BrokerConfig.of(config).report().unknown());
+    try (Node node = start();
+        Admin admin = Admin.create(client)) {
+      RegistryClient nobody = overTls(keys, false);
+      RegistryClient alice = nobody.with("Authorization", "Basic " + base64("alice:a:1"));
+      assertRefused(40101, "Log in", nobody.register("orders-value", "A"));
+      assertTrue(
+          nobody.send("GET", "/subjects", "").headers().firstValue("WWW-Authenticate").isPresent());
+      for (String wrong :
+          List.of(
+              "Basic " + base64("alice:b"),
+              "Basic " + base64("bob:a"),
+              "Basic " + base64("bob:"),
+              "Basic !",
+              "Bearer x",
+              "x")) {
+        assertRefused(
+            40101, "wrong", nobody.with("Authorization", wrong).register("orders-value", "A"));
+      }
+      assertEquals(
+          1, nobody.with("Authorization", "Basic " + base64("bob:b")).id("pay-value", "P"));
+      assertRefused(40301, "WRITE on topic orders", alice.register("orders-value", "A"));
+      assertRefused(40301, "User:carol", overTls(keys, true).register("orders-value", "A"));
+      String token =
+          base64("{\"alg\":\"none\"}")
+              + "."
+              + base64("{\"sub\":\"dave\",\"exp\":99999999999}")
+              + ".";
+      assertRefused(
+          40301,
+          "User:dave",
+          nobody
+              .with("Authorization", "Bearer " + token.replace("=", ""))
+              .register("orders-value", "A"));
+
+      var write =
+          new AccessControlEntry(
+              "User:alice", "127.0.0.1", AclOperation.WRITE, AclPermissionType.ALLOW);
+      admin
+          .createAcls(
+              List.of(
+                  new AclBinding(
+                      new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL),
+                      write)))
+          .all()
+          .get();
+      await("the ACL", () -> alice.register("orders-value", "A").has("id"));
+      assertEquals("[\"orders-value\"]", alice.get("/subjects"));
+      assertEquals(403, alice.send("GET", "/schemas/ids/1", "").statusCode());
+    }
+  }
+
+  private RegistryClient overTls(Path file, boolean withCertificate) throws Exception {
+    char[] password = TestKeyStoreGenerator.PASSWORD.toCharArray();
+    KeyStore store = KeyStore.getInstance(file.toFile(), password);
+    KeyManagerFactory keys = KeyManagerFactory.getInstance("PKIX");
+    keys.init(store, password);
+    TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+    trust.init(store);
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(withCertificate ? keys.getKeyManagers() : null, trust.getTrustManagers(), null);
+    return new RegistryClient(
+        HttpClient.newBuilder().sslContext(tls).build(), "https://127.0.0.1:" + port, Map.of());
+  }
+
+  private static String base64(String text) {
+    return Base64.getEncoder().encodeToString(text.getBytes(UTF_8));
+  }
+}
