@@ -31,6 +31,10 @@ amqp:
   # Keys of rabbitmq.conf, such as "consumer_timeout: 3600000". For a secret, write $(NAME) and set NAME in extraEnv.
   config: {}
 
+# A schema registry with Confluent's REST API on port 8081. It has the TLS, the users and the ACLs of Kafka's clients.
+schemaRegistry:
+  enabled: false
+
 tls:
   enabled: false
   # A Secret with tls.crt, tls.key and ca.crt in PEM format, as cert-manager writes it.

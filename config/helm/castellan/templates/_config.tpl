@@ -46,6 +46,14 @@ listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
 listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
 {{- end }}
+{{- if .Values.schemaRegistry.enabled }}
+castellan.schema.registry.listener: {{ ternary "https" "http" .Values.tls.enabled }}://:8081
+castellan.schema.registry.kafka.listener.name: CLIENT
+castellan.schema.registry.allow.anonymous: {{ empty (include "castellan.authenticatesClients" .) }}
+{{- if .Values.tls.enabled }}
+listener.name.registry.ssl.client.auth: {{ .Values.tls.clientAuth }}
+{{- end }}
+{{- end }}
 {{- if .Values.acls.enabled }}
 authorizer.class.name: {{ if $kraft }}org.apache.kafka.metadata.authorizer.StandardAuthorizer{{ else }}kafka.security.authorizer.AclAuthorizer{{ end }}
 super.users: {{ prepend .Values.acls.superUsers "User:castellan-node" | join ";" | quote }}

@@ -22,6 +22,9 @@ spec:
     {{- range $port, $number := include "castellan.amqpPorts" . | fromYaml }}
     - {name: tcp-{{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
     {{- end }}
+    {{- if .Values.schemaRegistry.enabled }}
+    - {name: tcp-registry, port: 8081, targetPort: registry}
+    {{- end }}
 ---
 # Gives each pod its DNS name.
 apiVersion: v1

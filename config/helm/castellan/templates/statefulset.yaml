@@ -98,6 +98,9 @@ spec:
             {{- range $port, $number := include "castellan.amqpPorts" . | fromYaml }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
             {{- end }}
+            {{- if .Values.schemaRegistry.enabled }}
+            - {name: registry, containerPort: 8081}
+            {{- end }}
           # Rolling updates and the disruption budget stop the next pod when this passes, so it waits for the ISRs.
           readinessProbe:
             exec:

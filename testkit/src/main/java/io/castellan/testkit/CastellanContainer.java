@@ -26,6 +26,7 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
   private static final int ZOOKEEPER_PORT = 2181;
   private static final int HOST_LISTENER_PORT = 9092;
   private static final int NETWORK_LISTENER_PORT = 9093;
+  private static final int REGISTRY_PORT = 8081;
   private static final int AMQP_PORT = 5672;
   private static final int MANAGEMENT_PORT = 15672;
   private static final String START_SCRIPT = "/tmp/testcontainers_start.sh";
@@ -81,6 +82,17 @@ public class CastellanContainer extends GenericContainer<CastellanContainer> {
   /** Returns the URL of the management API, without {@code /api}. It needs {@link #withAmqp}. */
   public String managementUrl() {
     return "http://" + getHost() + ":" + getMappedPort(MANAGEMENT_PORT);
+  }
+
+  /** Also serves a schema registry with Confluent's REST API. */
+  public CastellanContainer withSchemaRegistry() {
+    addExposedPort(REGISTRY_PORT);
+    return withEnv("CASTELLAN_SCHEMA_REGISTRY_LISTENER", ":" + REGISTRY_PORT);
+  }
+
+  /** Returns the value for {@code schema.registry.url}. It needs {@link #withSchemaRegistry}. */
+  public String schemaRegistryUrl() {
+    return "http://" + getHost() + ":" + getMappedPort(REGISTRY_PORT);
   }
 
   /** Returns the value for {@code bootstrap.servers} of a Kafka client in the test's JVM. */

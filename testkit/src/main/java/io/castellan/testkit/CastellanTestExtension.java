@@ -60,6 +60,9 @@ final class CastellanTestExtension
       if (AnnotationSupport.isAnnotated(owner.getElement(), WithKraft.class)) {
         builder.kraft();
       }
+      if (AnnotationSupport.isAnnotated(owner.getElement(), WithSchemaRegistry.class)) {
+        builder.schemaRegistry();
+      }
       EmbeddedCastellan cluster = builder.start();
       stored = new JUnitClusterResource(cluster, cluster::close);
       owner.getStore(NAMESPACE).put(owner.getUniqueId(), stored);

@@ -117,6 +117,11 @@ public final class EmbeddedCastellan implements AutoCloseable {
     return node(1).amqpUri();
   }
 
+  /** Returns {@link EmbeddedNode#schemaRegistryUrl} of the first node. */
+  public String schemaRegistryUrl() {
+    return node(1).schemaRegistryUrl();
+  }
+
   /** Returns {@link EmbeddedNode#managementUrl} of the first node. */
   public String managementUrl() {
     return node(1).managementUrl();
@@ -427,6 +432,11 @@ public final class EmbeddedCastellan implements AutoCloseable {
     public Builder amqp() {
       amqp = true;
       return this;
+    }
+
+    /** Also serves a schema registry with Confluent's REST API on every node. */
+    public Builder schemaRegistry() {
+      return brokerConfig(EmbeddedNodeConfig.REGISTRY_LISTENER, EmbeddedNodeConfig.HOST + ":0");
     }
 
     /**

@@ -123,6 +123,21 @@ public final class EmbeddedNode {
     return amqp().managementUrl();
   }
 
+  /**
+   * Returns the value for {@code schema.registry.url} that names this node.
+   *
+   * @throws IllegalStateException if the node runs without a schema registry
+   */
+  public String schemaRegistryUrl() {
+    String listener = config.broker().get(EmbeddedNodeConfig.REGISTRY_LISTENER);
+    if (listener == null) {
+      throw new IllegalStateException(
+          "This EmbeddedCastellan runs without a schema registry. Call schemaRegistry() on its"
+              + " builder");
+    }
+    return listener.contains("://") ? listener : "http://" + listener;
+  }
+
   private EmbeddedAmqp amqp() {
     EmbeddedAmqp amqp = config.amqp();
     if (amqp == null) {

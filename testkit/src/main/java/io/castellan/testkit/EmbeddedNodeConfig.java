@@ -25,6 +25,7 @@ record EmbeddedNodeConfig(
     Map<String, String> listeners,
     @Nullable EmbeddedAmqp amqp) {
   static final String HOST = "127.0.0.1";
+  static final String REGISTRY_LISTENER = "castellan.schema.registry.listener";
 
   // Uses 127.0.0.1 explicitly, because the servers listen there and the JVM's default loopback
   // address may be ::1.

@@ -87,6 +87,12 @@ record TestClusterSpec(
         } else {
           broker.put("zookeeper.connect", String.join(",", addresses));
         }
+        String registry = broker.getOrDefault(EmbeddedNodeConfig.REGISTRY_LISTENER, "");
+        if (registry.endsWith(":0")) {
+          broker.put(
+              EmbeddedNodeConfig.REGISTRY_LISTENER,
+              registry.replaceFirst("0$", Integer.toString(ports.take())));
+        }
       }
       EmbeddedAmqp amqp =
           amqpOverrides == null
@@ -117,7 +123,8 @@ record TestClusterSpec(
       broker.put("listener.name.controller.sasl.enabled.mechanisms", "PLAIN");
       broker.put(
           "listener.name.controller.plain.sasl.jaas.config",
-          "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"testkit\" password=\"testkit\" user_testkit=\"testkit\";");
+          "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"testkit\""
+              + " password=\"testkit\" user_testkit=\"testkit\";");
       broker.merge("super.users", "User:testkit", (given, added) -> given + ";" + added);
     }
     String protocols =

@@ -1,10 +1,14 @@
 package io.castellan.testkit;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.net.HttpURLConnection;
+import java.net.Proxy;
+import java.net.URI;
 import java.util.List;
 import java.util.Map;
 import jdk.jfr.EventType;
@@ -48,6 +52,26 @@ class PackagedJarIT {
     EmbeddedAmqpTest.publish(castellan.amqpUri());
 
     assertArrayEquals(EmbeddedAmqpTest.BODY, EmbeddedAmqpTest.get(castellan.amqpUri()));
+  }
+
+  @Test
+  @CastellanTest
+  @WithSchemaRegistry
+  void embeddedRegistryParsesEveryType(EmbeddedCastellan castellan) throws Exception {
+    Map<String, String> schemas =
+        Map.of("AVRO", "\\\"int\\\"", "PROTOBUF", "message M {}", "JSON", "{}");
+    for (Map.Entry<String, String> schema : schemas.entrySet()) {
+      URI uri =
+          URI.create(castellan.schemaRegistryUrl() + "/subjects/" + schema.getKey() + "/versions");
+      var request = (HttpURLConnection) uri.toURL().openConnection(Proxy.NO_PROXY);
+      request.setRequestProperty("Connection", "close");
+      request.setDoOutput(true);
+      String body =
+          "{\"schemaType\":\"%s\",\"schema\":\"%s\"}".formatted(schema.getKey(), schema.getValue());
+      request.getOutputStream().write(body.getBytes(UTF_8));
+
+      assertEquals(200, request.getResponseCode(), schema.getKey());
+    }
   }
 
   @Test

@@ -128,8 +128,8 @@ class HelmChartTest {
   }
 
   @Test
-  void serverAcceptsTheChartsAmqpConfig(@TempDir Path home) throws IOException {
-    RenderedHelmChart chart = RenderedHelmChart.of(AMQP);
+  void serverAcceptsTheChartsAmqpAndRegistryConfig(@TempDir Path home) throws IOException {
+    RenderedHelmChart chart = RenderedHelmChart.of(AMQP + "schemaRegistry: {enabled: true}");
     String conf = chart.named("ConfigMap", "castellan-amqp").get("data", "rabbitmq.conf").text();
 
     String output =
@@ -146,7 +146,26 @@ class HelmChartTest {
 
     assertTrue(conf.contains("consumer_timeout = '7200000'"), conf);
     assertTrue(output.contains("castellan.amqp.enable=true"), output);
+    assertTrue(output.contains("castellan.schema.registry.listener=http://:8081"), output);
     assertFalse(output.contains("rabbitmq.conf"), output);
+  }
+
+  @Test
+  void schemaRegistryIsAsSecureAsTheClientListener() {
+    String registry = "schemaRegistry: {enabled: true}\n";
+    String prefix = "KAFKA_CASTELLAN_SCHEMA_REGISTRY_";
+    RenderedHelmChart chart = RenderedHelmChart.of(SECURED + registry);
+    var secured = chart.environment("castellan-0", "192.0.2.1");
+    var open = RenderedHelmChart.of(registry).environment("castellan-0", "192.0.2.1");
+
+    assertEquals(
+        "8081",
+        chart.named("Service", "castellan").get("spec", "ports").items().get(1).get("port").text());
+    assertEquals("https://:8081", secured.get(prefix + "LISTENER"));
+    assertEquals("CLIENT", secured.get(prefix + "KAFKA_LISTENER_NAME"));
+    assertEquals("false", secured.get(prefix + "ALLOW_ANONYMOUS"));
+    assertEquals("http://:8081", open.get(prefix + "LISTENER"));
+    assertEquals("true", open.get(prefix + "ALLOW_ANONYMOUS"));
   }
 
   @Test
