@@ -114,7 +114,7 @@ public final class SchemaStore implements AutoCloseable {
     follower.await(writeId);
     Change<T> sent = null;
     boolean checked = false;
-    String reason = "too many requests were waiting for it";
+    String reason = "it is being loaded, or too many requests are waiting for it";
     for (int failures = 0; sent != null || clock.monotonicMs() < deadlineMs; ) {
       try {
         Follower.Snapshot snapshot = follower.sync();
