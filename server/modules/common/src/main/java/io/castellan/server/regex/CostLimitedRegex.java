@@ -66,6 +66,11 @@ public final class CostLimitedRegex {
     return run(text, false);
   }
 
+  /** Returns the number of instructions. Matching runs each at most once for each character. */
+  public int programSize() {
+    return pattern.programSize();
+  }
+
   private boolean run(CharSequence text, boolean whole) {
     try {
       return !stackOverflowed
@@ -79,21 +84,26 @@ public final class CostLimitedRegex {
   }
 
   /**
-   * Returns an upper bound on the size of the compiled RE2 program: the expression's length
-   * multiplied by all of its repetition counts.
+   * Returns an upper bound on the size of the compiled RE2 program: the expression's length with
+   * its repeated characters written out, multiplied by all the other repetition counts.
    */
   private static long estimateProgramSize(String regex) {
     long size = regex.length();
+    long factor = 1;
     java.util.regex.Matcher counts = REPETITION.matcher(regex);
-    while (counts.find() && size <= MAX_PROGRAM_SIZE) {
+    while (counts.find() && size * factor <= MAX_PROGRAM_SIZE) {
       long min = parseCount(counts.group(1));
       long max = parseCount(counts.group(2));
-      size *= Math.max(1, Math.max(min, max));
+      if (counts.start() > 0 && ")}E?*+".indexOf(regex.charAt(counts.start() - 1)) < 0) {
+        size += 2 * Math.max(min, max);
+      } else {
+        factor *= Math.max(1, Math.max(min, max));
+      }
       if (max - min > MAX_OPTIONAL_REPETITIONS) {
         return Long.MAX_VALUE;
       }
     }
-    return size;
+    return size * factor;
   }
 
   private static long parseCount(String digits) {
