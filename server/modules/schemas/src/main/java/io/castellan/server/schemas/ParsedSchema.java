@@ -39,6 +39,13 @@ public interface ParsedSchema {
     return List.of();
   }
 
+  /**
+   * Returns the full name of the Protobuf message that a payload has, if the schema declares it.
+   */
+  default @Nullable String messageName(ByteBuffer payload) {
+    return null;
+  }
+
   /** Returns why this schema cannot read the data of {@code writer}, which has the same type. */
   List<Incompatibility> checkReads(ParsedSchema writer, Direction direction);
 

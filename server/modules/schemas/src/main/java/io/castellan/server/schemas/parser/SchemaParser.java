@@ -6,6 +6,7 @@ import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.SchemaText;
 import io.castellan.server.schemas.avro.AvroSchema;
+import io.castellan.server.schemas.json.JsonSchema;
 import io.castellan.server.schemas.protobuf.ProtobufSchema;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -41,11 +42,18 @@ public final class SchemaParser {
   public static ParsedSchema parse(SchemaText schema, Resolver resolver) {
     SchemaParser parser = new SchemaParser(resolver);
     parser.resolveReferences(schema);
+    ParsedSchema parsed = parser.parseResolved(schema);
+    // The canonical text is what gets stored, so it must parse again.
+    checkSize(parsed.canonical());
+    return parsed;
+  }
+
+  private ParsedSchema parseResolved(SchemaText schema) {
     try {
       return switch (schema.type()) {
-        case AVRO -> AvroSchema.parse(schema.text(), parser.resolved.values());
-        case PROTOBUF -> ProtobufSchema.parse(schema.text(), parser.resolved);
-        default -> throw new InvalidSchemaException(schema.type() + " is not supported");
+        case AVRO -> AvroSchema.parse(schema.text(), resolved.values());
+        case PROTOBUF -> ProtobufSchema.parse(schema.text(), resolved);
+        case JSON -> JsonSchema.parse(schema.text(), resolved);
       };
     } catch (StackOverflowError e) {
       // The libraries follow a chain of named types by recursion, however flat its text is.
@@ -54,12 +62,8 @@ public final class SchemaParser {
   }
 
   private void resolveReferences(SchemaText schema) {
-    int chars = schema.text().length();
-    require(
-        chars <= SchemaLimits.MAX_SCHEMA_CHARS,
-        "The schema has more than %d characters",
-        SchemaLimits.MAX_SCHEMA_CHARS);
-    totalChars += chars;
+    checkSize(schema.text());
+    totalChars += schema.text().length();
     require(
         totalChars <= SchemaLimits.MAX_TOTAL_CHARS,
         "The schema and its references have more than %d characters",
@@ -98,6 +102,13 @@ public final class SchemaParser {
       inProgress.remove(reference);
       resolved.put(reference.name(), found.text());
     }
+  }
+
+  private static void checkSize(String text) {
+    require(
+        text.length() <= SchemaLimits.MAX_SCHEMA_CHARS,
+        "The schema has more than %d characters",
+        SchemaLimits.MAX_SCHEMA_CHARS);
   }
 
   private static void require(boolean withinLimit, String message, int limit) {

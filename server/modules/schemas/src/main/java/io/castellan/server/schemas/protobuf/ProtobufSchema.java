@@ -79,19 +79,18 @@ public final class ProtobufSchema implements ParsedSchema {
   }
 
   @Override
+  public @Nullable String messageName(ByteBuffer payload) {
+    Body body = body(payload);
+    return body == null ? null : body.type().getFullName();
+  }
+
+  @Override
   public JsonNode decode(ByteBuffer payload) {
-    PayloadReader in = new PayloadReader(payload, new DataPath());
-    List<Integer> indexes = RawMessage.readIndexes(in);
-    Descriptor message = indexes == null ? null : find(indexes);
-    if (message != null) {
-      return ProtobufDecoder.decode(message, in.slice(in.remaining()));
-    }
-    // KafkaJS's client writes no indexes, and uses the first message.
-    if (file.getMessageTypes().isEmpty()
-        || (payload.hasRemaining() && RawMessage.decode(payload).isEmpty())) {
+    Body body = body(payload);
+    if (body == null) {
       throw new InvalidDataException("The record's message indexes name no message of the schema");
     }
-    return ProtobufDecoder.decode(file.getMessageTypes().get(0), payload);
+    return ProtobufDecoder.decode(body.type(), body.bytes());
   }
 
   @Override
@@ -117,6 +116,22 @@ public final class ProtobufSchema implements ParsedSchema {
     indexes.forEach(out::zigzag);
     out.bytes(ProtobufEncoder.encode(message, SchemaJson.parse(json)));
     return out.toBytes();
+  }
+
+  private record Body(Descriptor type, ByteBuffer bytes) {}
+
+  private @Nullable Body body(ByteBuffer payload) {
+    PayloadReader in = new PayloadReader(payload, new DataPath());
+    List<Integer> indexes = RawMessage.readIndexes(in);
+    Descriptor message = indexes == null ? null : find(indexes);
+    if (message != null) {
+      return new Body(message, in.slice(in.remaining()));
+    }
+    // KafkaJS's client writes no indexes, and uses the first message.
+    boolean bare = !payload.hasRemaining() || RawMessage.decode(payload).isPresent();
+    return bare && !file.getMessageTypes().isEmpty()
+        ? new Body(file.getMessageTypes().get(0), payload)
+        : null;
   }
 
   private @Nullable Descriptor find(List<Integer> indexes) {

@@ -249,6 +249,7 @@ class ProtobufSchemaTest {
     assertEquals(quoted("{'count':1,'9':3}"), schema.decode(hex("040000 0802 4803")).toString());
     assertEquals(
         7, schema.decode(hex("0807")).path("order_id").asInt(), "a record without indexes");
+    assertEquals("shop.Refund", schema.messageName(hex("0202 0807")));
     assertInvalidData("no message shop.Nope", () -> schema.encode("{}", "shop.Nope"));
   }
 

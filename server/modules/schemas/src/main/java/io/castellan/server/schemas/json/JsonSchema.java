@@ -1,0 +1,79 @@
+package io.castellan.server.schemas.json;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.schemas.Direction;
+import io.castellan.server.schemas.Incompatibility;
+import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.schemas.SchemaJson;
+import io.castellan.server.schemas.SchemaType;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** A JSON Schema. A record is JSON text that must be valid under it. */
+public final class JsonSchema implements ParsedSchema {
+  private final Documents documents;
+  private final String canonical;
+
+  /** Made with the first record, so that a registry never loads the library. Guarded by this. */
+  private @Nullable Validator validator;
+
+  private JsonSchema(Documents documents) {
+    this.documents = documents;
+    canonical = documents.root().toString();
+  }
+
+  /**
+   * Parses a schema.
+   *
+   * @param references the text of each schema that a {@code $ref} may name
+   */
+  public static ParsedSchema parse(String text, Map<String, String> references) {
+    return new JsonSchema(new Documents(text, references));
+  }
+
+  @Override
+  public SchemaType type() {
+    return SchemaType.JSON;
+  }
+
+  @Override
+  public String canonical() {
+    return canonical;
+  }
+
+  @Override
+  public String normalized() {
+    return SchemaJson.sorted(documents.root()).toString();
+  }
+
+  @Override
+  public String pretty() {
+    return SchemaJson.pretty(canonical);
+  }
+
+  @Override
+  public List<Incompatibility> checkReads(ParsedSchema writer, Direction direction) {
+    return JsonCompatibility.check(documents, ((JsonSchema) writer).documents, direction);
+  }
+
+  @Override
+  public JsonNode decode(ByteBuffer payload) {
+    return validate(SchemaJson.parse(payload));
+  }
+
+  @Override
+  public byte[] encode(String json, @Nullable String messageName) {
+    return validate(SchemaJson.parse(json)).toString().getBytes(StandardCharsets.UTF_8);
+  }
+
+  private synchronized JsonNode validate(JsonNode value) {
+    if (validator == null) {
+      validator = new Validator(documents);
+    }
+    validator.validate(value);
+    return value;
+  }
+}
