@@ -2,7 +2,6 @@ package io.castellan.server;
 
 import io.castellan.server.amqpnode.AmqpNode;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
@@ -16,6 +15,7 @@ import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ConsoleService;
+import io.castellan.server.service.ControllerService;
 import io.castellan.server.service.QuorumService;
 import io.castellan.server.service.RegistryService;
 import io.castellan.server.service.Service;
@@ -82,8 +82,11 @@ public final class Node implements AutoCloseable {
     this.haltsOnFailure = haltsOnFailure;
     Supplier<@Nullable ZooKeeperServer> zooKeeper = () -> null;
     QuorumService quorum = null;
-    if (config.kraft() != null && config.kraft().raft() != null) {
-      throw new ConfigException("This build cannot run on a KRaft metadata log yet");
+    ControllerService controller = null;
+    BrokerConfig raft = config.kraft() == null ? null : config.kraft().raft();
+    if (raft != null) {
+      controller =
+          config.broker() == null ? add(new ControllerService(raft, this::onLaneFailure)) : null;
     } else if (config.kraft() != null) {
       quorum = add(new QuorumService(config.kraft(), this::onLaneFailure));
       zooKeeper = quorum::server;
@@ -122,6 +125,7 @@ public final class Node implements AutoCloseable {
             defaultListener(haltsOnFailure),
             this::broker,
             zooKeeper,
+            controller,
             amqpIsDown,
             managementApi,
             registryApi);

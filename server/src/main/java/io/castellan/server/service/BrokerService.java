@@ -7,6 +7,7 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooKeeperConnect;
 import io.castellan.server.kafka.broker.KafkaBroker;
+import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.zk.membership.MisparsedZkChrootDetector;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
@@ -127,6 +128,14 @@ public final class BrokerService implements Service {
 
   private KafkaBroker newBroker(BrokerConfig config, Runnable onAllLogDirsOffline)
       throws Exception {
+    if (config.kraft() != null) {
+      return KafkaBroker.start(
+          config,
+          KraftNode.connector(onLaneFailure),
+          Clock.SYSTEM,
+          onLaneFailure,
+          onAllLogDirsOffline);
+    }
     if (quorumService != null) {
       MetadataQuorum quorum = quorumService.quorum();
       return KafkaBroker.start(

@@ -51,6 +51,7 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   private final @Nullable String defaultListener;
   private final Supplier<@Nullable KafkaBroker> runningBroker;
   private final Supplier<@Nullable ZooKeeperServer> runningZooKeeper;
+  private final @Nullable ControllerService controller;
   private final BooleanSupplier amqpIsDown;
   private final @Nullable HttpApi managementApi;
   private final @Nullable HttpApi schemaRegistry;
@@ -71,12 +72,14 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
       @Nullable String defaultListener,
       Supplier<@Nullable KafkaBroker> runningBroker,
       Supplier<@Nullable ZooKeeperServer> runningZooKeeper,
+      @Nullable ControllerService controller,
       BooleanSupplier amqpIsDown,
       @Nullable HttpApi managementApi,
       @Nullable HttpApi schemaRegistry) {
     this.schemaRegistry = schemaRegistry;
     this.managementApi = managementApi;
     this.amqpIsDown = amqpIsDown;
+    this.controller = controller;
     this.config = config;
     this.defaultListener = defaultListener;
     this.runningBroker = runningBroker;
@@ -87,7 +90,7 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   public static ConsoleService withoutServers(
       ServerConfig config, @Nullable String defaultListener) {
     return new ConsoleService(
-        config, defaultListener, () -> null, () -> null, () -> false, null, null);
+        config, defaultListener, () -> null, () -> null, null, () -> false, null, null);
   }
 
   /**
@@ -137,6 +140,9 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
     if (zooKeeper != null && !zooKeeper.hasQuorum()) {
       return "ZooKeeper has no quorum";
     }
+    if (controller != null && !controller.hasQuorum()) {
+      return "the controller quorum has no leader";
+    }
     String reason = transition;
     if (reason != null || config.broker() == null) {
       return reason;
@@ -148,7 +154,11 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
     if (amqpIsDown.getAsBoolean()) {
       return "the AMQP server is not running";
     }
-    return broker.isConnectedToZooKeeper() ? null : "the broker is not connected to ZooKeeper";
+    if (broker.isConnectedToZooKeeper()) {
+      return null;
+    }
+    return "the broker is not connected to "
+        + (config.broker().kraft() == null ? "ZooKeeper" : "the controller");
   }
 
   @Override
@@ -197,6 +207,10 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   @Override
   public List<ServerMetricsReader> metrics() {
     List<ServerMetricsReader> sources = new ArrayList<>();
+    ServerMetricsReader controllerMetrics = controller == null ? null : controller.metrics();
+    if (controllerMetrics != null) {
+      sources.add(controllerMetrics);
+    }
     ZooKeeperServer zooKeeper = runningZooKeeper.get();
     if (zooKeeper != null) {
       sources.add(zooKeeper.metrics());

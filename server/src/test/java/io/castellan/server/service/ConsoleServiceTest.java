@@ -62,6 +62,6 @@ class ConsoleServiceTest {
     zooCfg.put("clientPort", Integer.toString(FreePorts.free()));
     ServerConfig config = new ServerConfig(ZooCfg.of(zooCfg, Map.of()), null, null, List.of());
     return new ConsoleService(
-        config, defaultListener, () -> null, () -> null, () -> false, null, null);
+        config, defaultListener, () -> null, () -> null, null, () -> false, null, null);
   }
 }

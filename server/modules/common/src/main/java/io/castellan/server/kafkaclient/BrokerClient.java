@@ -201,7 +201,7 @@ public final class BrokerClient implements AutoCloseable {
    * Returns whether the connection was refused. A timeout does not count, because the host or
    * network may be at fault.
    */
-  private static boolean isConnectionRefused(Throwable cause) {
+  public static boolean isConnectionRefused(Throwable cause) {
     return cause instanceof ConnectException
         && !(cause instanceof ConnectTimeoutException)
         && String.valueOf(cause.getMessage()).contains("refused");

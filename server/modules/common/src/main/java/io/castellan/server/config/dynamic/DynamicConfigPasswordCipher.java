@@ -1,5 +1,6 @@
 package io.castellan.server.config.dynamic;
 
+import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
@@ -16,9 +17,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param encoder the encoder for the current secret, or null if there is none
  * @param oldEncoder the encoder for the previous secret, or null if there is none
+ * @param isPlain whether passwords are stored as they are, as in a KRaft metadata log
  */
 public record DynamicConfigPasswordCipher(
-    @Nullable PasswordEncoder encoder, @Nullable PasswordEncoder oldEncoder) {
+    @Nullable PasswordEncoder encoder, @Nullable PasswordEncoder oldEncoder, boolean isPlain) {
 
   private static final List<String> NAMES =
       ConfigTable.broker().keys().stream()
@@ -34,7 +36,15 @@ public record DynamicConfigPasswordCipher(
   public static DynamicConfigPasswordCipher of(Settings file) {
     return new DynamicConfigPasswordCipher(
         PasswordEncoder.of(file, "password.encoder.secret"),
-        PasswordEncoder.of(file, "password.encoder.old.secret"));
+        PasswordEncoder.of(file, "password.encoder.old.secret"),
+        false);
+  }
+
+  /** Returns the cipher for a broker's metadata store. */
+  public static DynamicConfigPasswordCipher of(BrokerConfig config) {
+    return config.kraft() == null
+        ? of(config.settings())
+        : new DynamicConfigPasswordCipher(null, null, true);
   }
 
   /** Returns whether a secret is configured, which is required to store passwords in ZooKeeper. */
@@ -46,8 +56,8 @@ public record DynamicConfigPasswordCipher(
    * Returns whether a key holds a password. Keys are matched by suffix, as in Apache Kafka, so a
    * password with a missing or wrong listener prefix is still encrypted.
    */
-  private static boolean isPassword(String name) {
-    return NAMES.stream().anyMatch(name::endsWith);
+  private boolean isPassword(String name) {
+    return !isPlain && NAMES.stream().anyMatch(name::endsWith);
   }
 
   /**

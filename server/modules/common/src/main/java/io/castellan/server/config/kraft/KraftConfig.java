@@ -51,7 +51,7 @@ public record KraftConfig(
   /** The key that prepares empty directories for the embedded ensemble. */
   public static final String QUORUM_TYPE = "castellan.initial.quorum.type";
 
-  private static final boolean NEW_CLUSTERS_USE_RAFT = false;
+  private static final boolean NEW_CLUSTERS_USE_RAFT = true;
   private static final String CLUSTER_ID_VARIABLE = "CLUSTER_ID";
   private static final String ANONYMOUS = "User:ANONYMOUS";
 

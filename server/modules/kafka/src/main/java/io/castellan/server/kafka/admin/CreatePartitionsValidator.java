@@ -46,7 +46,8 @@ public final class CreatePartitionsValidator {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_PARTITIONS, "Topic already has " + currentCount + " partitions.");
     }
-    List<Integer> firstPartitionReplicas = existing.partitions().get(0).replicas();
+    List<Integer> firstPartitionReplicas =
+        existing.partitions().get(0).assignment().originalReplicas();
     return assignments == null
         ? assignAutomatically(existing, count, firstPartitionReplicas, image)
         : validateManualAssignment(
@@ -78,13 +79,8 @@ public final class CreatePartitionsValidator {
       start++;
     }
     int currentCount = existing.partitions().size();
-    return ReplicaPlacement.place(
-        image.brokers().values(),
-        currentCount,
-        count - currentCount,
-        firstPartitionReplicas.size(),
-        start,
-        start);
+    return KraftPlacement.place(
+        image, currentCount, count - currentCount, firstPartitionReplicas.size(), start, start);
   }
 
   private static SortedMap<Integer, List<Integer>> validateManualAssignment(
@@ -97,7 +93,7 @@ public final class CreatePartitionsValidator {
     TreeSet<Integer> unknown = new TreeSet<>();
     assignments.forEach(unknown::addAll);
     unknown.removeAll(image.brokers().keySet());
-    if (!unknown.isEmpty()) {
+    if (!unknown.isEmpty() && !image.isKraft()) {
       throw invalidAssignment("Unknown broker(s) in replica assignment: " + joined(unknown) + ".");
     }
     if (assignments.size() != added) {
@@ -125,6 +121,9 @@ public final class CreatePartitionsValidator {
                 + ".");
       }
       assigned.put(partition, replicas);
+    }
+    if (image.isKraft()) {
+      KraftPlacement.check(image, assigned);
     }
     checkReplicationFactor(assigned, replicationFactor);
     return assigned;

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.admin;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.UpdateFeatures;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.FeatureRange;
 import java.util.List;
@@ -15,7 +16,19 @@ import org.jspecify.annotations.Nullable;
  */
 public record FinalizedFeatureUpdate(String feature, int level, int upgradeType) {
   private static final int UPGRADE = 1;
+  private static final int DOWNGRADE = 2;
   private static final int UNSAFE_DOWNGRADE = 3;
+
+  /**
+   * Reads an update from an UpdateFeatures request, whose version 0 has only a flag for downgrades.
+   */
+  public static FinalizedFeatureUpdate of(
+      UpdateFeatures.Request.FeatureUpdateKey update, int version) {
+    return new FinalizedFeatureUpdate(
+        update.feature(),
+        update.maxVersionLevel(),
+        version > 0 ? update.upgradeType() : update.allowDowngrade() ? DOWNGRADE : UPGRADE);
+  }
 
   /**
    * Validates the update, with Apache Kafka's error messages.

@@ -66,6 +66,9 @@ public record ValidatedNewTopic(
             : new TreeMap<>(manualAssignment(spec));
     TopicNames.validate(spec.name, image);
     if (!spec.assignments.isEmpty()) {
+      if (image.isKraft()) {
+        KraftPlacement.check(image, replicas);
+      }
       checkAssignments(spec.assignments);
     }
     TopicConfigValidator.validate(topicConfig, config.settings());
@@ -90,8 +93,8 @@ public record ValidatedNewTopic(
       Spec spec, ClusterImage image, BrokerConfig config) throws InvalidAdminRequestException {
     ThreadLocalRandom random = ThreadLocalRandom.current();
     int brokers = Math.max(1, image.brokers().size());
-    return ReplicaPlacement.place(
-        image.brokers().values(),
+    return KraftPlacement.place(
+        image,
         0,
         spec.partitions == DEFAULT ? config.topicCreation().partitionCount() : spec.partitions,
         spec.replicationFactor == DEFAULT

@@ -115,6 +115,10 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
     registry.declareLazily(
         unused -> {
           declareIdentity(lifecycle.metadataCache(), startedMs);
+          ControllerMetrics cluster =
+              new ControllerMetrics(lifecycle::isController, lifecycle.metadataCache()::image);
+          cluster.declare(registry);
+          cluster.declareOfflineReplicas(registry, lifecycle.metadataCache().brokerId());
           network.declareMetrics(registry, startNanos);
           lifecycle.declareMetrics(registry);
           storage.declareMetrics(registry);
@@ -171,6 +175,5 @@ final class BrokerMetricsPublisher implements ServerMetricsReader {
     info.gauge(
         type.attribute("StartTimeMs", "When the broker started serving, in epoch milliseconds"),
         version -> startedMs);
-    new ControllerMetrics(metadataCache.brokerId(), metadataCache::image).declare(registry);
   }
 }

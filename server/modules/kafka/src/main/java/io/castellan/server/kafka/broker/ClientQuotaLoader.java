@@ -15,14 +15,14 @@ import java.util.Map;
 /**
  * Loads client quotas from server.properties and the cluster image into the broker's quota manager.
  */
-final class ClientQuotaLoader {
+public final class ClientQuotaLoader {
   private ClientQuotaLoader() {}
 
   /**
    * Creates the quota manager with the defaults from server.properties, which apply until the
    * cluster's quotas are loaded.
    */
-  static ClientQuotaManager create(ClientSettings settings, Clock clock) {
+  public static ClientQuotaManager create(ClientSettings settings, Clock clock) {
     Map<ClientQuotaType, Double> fallback = new EnumMap<>(ClientQuotaType.class);
     if (settings.producerByteRate() < Long.MAX_VALUE) {
       fallback.put(ClientQuotaType.PRODUCER_BYTE_RATE, (double) settings.producerByteRate());
@@ -68,7 +68,7 @@ final class ClientQuotaLoader {
   }
 
   /** Returns all client quotas in the cluster image. */
-  static ClientQuotaSnapshot quotaSnapshot(ClusterImage image) {
+  public static ClientQuotaSnapshot quotaSnapshot(ClusterImage image) {
     Map<String, Map<String, String>> configs = new HashMap<>(image.entityConfigs());
     image
         .userConfigs()

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  * Authenticates delegation tokens, removes expired ones, and provides the service behind the
  * delegation token APIs (KIP-48). Token lookups are thread-safe.
  */
-final class DelegationTokenManager implements DelegationTokenLookup {
+public final class DelegationTokenManager implements DelegationTokenLookup {
   private static final Logger log = LoggerFactory.getLogger(DelegationTokenManager.class);
   private static final int SALT_BYTES = 16;
 
@@ -42,7 +42,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
 
   private record CredentialKey(String tokenId, ScramHash hash) {}
 
-  DelegationTokenManager(DelegationTokenSettings settings, Clock clock) {
+  public DelegationTokenManager(DelegationTokenSettings settings, Clock clock) {
     this.settings = settings;
     String key = settings.secretKey();
     this.hmacs = key == null ? null : new DelegationTokenHmacGenerator(key);
@@ -50,7 +50,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
   }
 
   /** Returns the service that the handlers of the delegation token APIs share. */
-  DelegationTokenService operations(MetadataCache metadataCache, TokenStore tokenStore) {
+  public DelegationTokenService operations(MetadataCache metadataCache, TokenStore tokenStore) {
     return new DelegationTokenService(settings, hmacs, metadataCache, tokenStore, clock);
   }
 
@@ -61,7 +61,8 @@ final class DelegationTokenManager implements DelegationTokenLookup {
    * @param lane runs the expiry check
    * @return a future that completes when all tokens are loaded
    */
-  CompletableFuture<Void> start(MetadataCache metadataCache, TokenStore tokenStore, Lane lane) {
+  public CompletableFuture<Void> start(
+      MetadataCache metadataCache, TokenStore tokenStore, Lane lane) {
     if (hmacs == null) {
       return CompletableFuture.completedFuture(null);
     }
@@ -83,8 +84,7 @@ final class DelegationTokenManager implements DelegationTokenLookup {
               token.id(),
               error ->
                   log.info(
-                      "Removal of an expired delegation token from ZooKeeper finished tokenId={}"
-                          + " result={}",
+                      "Removal of an expired delegation token finished tokenId={}" + " result={}",
                       token.id(),
                       error));
         }

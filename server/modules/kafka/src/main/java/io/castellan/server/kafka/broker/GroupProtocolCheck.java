@@ -155,7 +155,8 @@ final class GroupProtocolCheck implements AutoCloseable {
    */
   ErrorCode checkNewGroup() {
     ErrorCode error = ErrorCode.NONE;
-    for (int broker : potentialCoordinators(cluster.get())) {
+    for (int broker :
+        cluster.get().isKraft() ? Set.<Integer>of() : potentialCoordinators(cluster.get())) {
       Boolean isCompatible = compatible.get(broker);
       if (isCompatible == null) {
         error = ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;

@@ -2,7 +2,9 @@ package io.castellan.server.kafka.broker;
 
 import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 
+import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.InitialScramUsers;
@@ -11,8 +13,9 @@ import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.ConfigStore.VersionedConfig;
 import java.io.IOException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,19 +56,25 @@ final class InitialScramCredentials {
     CompletableFuture<VersionedConfig> read = new CompletableFuture<>();
     admin.read(path, (error, config) -> complete(read, config, user, error));
     VersionedConfig current = await(read);
-    Map<String, String> updated = new TreeMap<>(current.config());
+    List<AlterUserScramCredentials.Request.ScramCredentialUpsertion> updated = new ArrayList<>();
     for (ScramHash hash : ScramHash.values()) {
-      if (!matches(updated.get(hash.mechanism()), hash, password)) {
+      if (!matches(current.config().get(hash.mechanism()), hash, password)) {
         byte[] salt = new byte[SALT_BYTES];
         new SecureRandom().nextBytes(salt);
-        updated.put(hash.mechanism(), credential(hash, password, salt, ITERATIONS));
+        updated.add(
+            new AlterUserScramCredentials.Request.ScramCredentialUpsertion(
+                user,
+                hash.code(),
+                ITERATIONS,
+                Bytes.wrap(salt),
+                Bytes.wrap(hash.saltedPassword(password, salt, ITERATIONS))));
       }
     }
-    if (updated.equals(current.config())) {
+    if (updated.isEmpty()) {
       return true;
     }
     CompletableFuture<Boolean> written = new CompletableFuture<>();
-    admin.replace(
+    admin.setPasswords(
         path,
         current,
         updated,
@@ -86,7 +95,7 @@ final class InitialScramCredentials {
     } else {
       result.completeExceptionally(
           new IOException(
-              "Cannot store the SCRAM credentials of user %s in ZooKeeper (%s). Check that the broker may write to /config/users"
+              "Cannot store the SCRAM credentials of user %s (%s). Check that the broker may write to /config/users in ZooKeeper, or has Alter on the cluster in KRaft mode"
                   .formatted(user, error)));
     }
   }

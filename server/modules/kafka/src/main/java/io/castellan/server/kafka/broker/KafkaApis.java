@@ -3,30 +3,16 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.AddOffsetsToTxn;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
-import io.castellan.kafka.protocol.message.AlterClientQuotas;
-import io.castellan.kafka.protocol.message.AlterConfigs;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.AlterReplicaLogDirs;
 import io.castellan.kafka.protocol.message.AlterShareGroupOffsets;
-import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
-import io.castellan.kafka.protocol.message.CreateAcls;
-import io.castellan.kafka.protocol.message.CreateDelegationToken;
-import io.castellan.kafka.protocol.message.CreatePartitions;
-import io.castellan.kafka.protocol.message.CreateTopics;
-import io.castellan.kafka.protocol.message.DeleteAcls;
 import io.castellan.kafka.protocol.message.DeleteGroups;
 import io.castellan.kafka.protocol.message.DeleteRecords;
 import io.castellan.kafka.protocol.message.DeleteShareGroupOffsets;
 import io.castellan.kafka.protocol.message.DeleteShareGroupState;
-import io.castellan.kafka.protocol.message.DeleteTopics;
-import io.castellan.kafka.protocol.message.DescribeAcls;
-import io.castellan.kafka.protocol.message.DescribeClientQuotas;
 import io.castellan.kafka.protocol.message.DescribeCluster;
-import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.kafka.protocol.message.DescribeDelegationToken;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.DescribeProducers;
@@ -34,15 +20,11 @@ import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.DescribeTopicPartitions;
 import io.castellan.kafka.protocol.message.DescribeTransactions;
-import io.castellan.kafka.protocol.message.DescribeUserScramCredentials;
-import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.kafka.protocol.message.EndTxn;
-import io.castellan.kafka.protocol.message.ExpireDelegationToken;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.GetTelemetrySubscriptions;
 import io.castellan.kafka.protocol.message.Heartbeat;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.message.InitializeShareGroupState;
 import io.castellan.kafka.protocol.message.JoinGroup;
@@ -50,7 +32,6 @@ import io.castellan.kafka.protocol.message.LeaveGroup;
 import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListGroups;
 import io.castellan.kafka.protocol.message.ListOffsets;
-import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import io.castellan.kafka.protocol.message.ListTransactions;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetCommit;
@@ -61,9 +42,6 @@ import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.message.PushTelemetry;
 import io.castellan.kafka.protocol.message.ReadShareGroupState;
 import io.castellan.kafka.protocol.message.ReadShareGroupStateSummary;
-import io.castellan.kafka.protocol.message.RenewDelegationToken;
-import io.castellan.kafka.protocol.message.SaslAuthenticate;
-import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.kafka.protocol.message.ShareAcknowledge;
 import io.castellan.kafka.protocol.message.ShareFetch;
 import io.castellan.kafka.protocol.message.ShareGroupDescribe;
@@ -85,22 +63,11 @@ import io.castellan.server.kafka.group.GroupCoordinatorShard;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.handler.ClusterMetadataLookup;
 import io.castellan.server.kafka.handler.CpuHeavyRequestExecutor;
-import io.castellan.server.kafka.handler.admin.AlterPartitionReassignmentsHandler;
 import io.castellan.server.kafka.handler.admin.AlterReplicaLogDirsHandler;
-import io.castellan.server.kafka.handler.admin.CreatePartitionsHandler;
-import io.castellan.server.kafka.handler.admin.CreateTopicsHandler;
 import io.castellan.server.kafka.handler.admin.DeleteRecordsHandler;
-import io.castellan.server.kafka.handler.admin.DeleteTopicsHandler;
 import io.castellan.server.kafka.handler.admin.DescribeLogDirsHandler;
-import io.castellan.server.kafka.handler.admin.ElectLeadersHandler;
-import io.castellan.server.kafka.handler.admin.ListPartitionReassignmentsHandler;
 import io.castellan.server.kafka.handler.admin.UpdateFeaturesHandler;
-import io.castellan.server.kafka.handler.config.AlterClientQuotasHandler;
-import io.castellan.server.kafka.handler.config.AlterConfigsHandler;
-import io.castellan.server.kafka.handler.config.DescribeClientQuotasHandler;
-import io.castellan.server.kafka.handler.config.DescribeConfigsHandler;
 import io.castellan.server.kafka.handler.config.GetTelemetrySubscriptionsHandler;
-import io.castellan.server.kafka.handler.config.IncrementalAlterConfigsHandler;
 import io.castellan.server.kafka.handler.config.ListConfigResourcesHandler;
 import io.castellan.server.kafka.handler.config.ListenerConfigValidator;
 import io.castellan.server.kafka.handler.config.PushTelemetryHandler;
@@ -132,18 +99,6 @@ import io.castellan.server.kafka.handler.metadata.MetadataHandler;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
 import io.castellan.server.kafka.handler.produce.ProduceHandler;
 import io.castellan.server.kafka.handler.produce.TxnVerifyingBatchAppender;
-import io.castellan.server.kafka.handler.security.AlterUserScramCredentialsHandler;
-import io.castellan.server.kafka.handler.security.CreateAclsHandler;
-import io.castellan.server.kafka.handler.security.CreateDelegationTokenHandler;
-import io.castellan.server.kafka.handler.security.DelegationTokenService;
-import io.castellan.server.kafka.handler.security.DeleteAclsHandler;
-import io.castellan.server.kafka.handler.security.DescribeAclsHandler;
-import io.castellan.server.kafka.handler.security.DescribeDelegationTokenHandler;
-import io.castellan.server.kafka.handler.security.DescribeUserScramCredentialsHandler;
-import io.castellan.server.kafka.handler.security.ExpireDelegationTokenHandler;
-import io.castellan.server.kafka.handler.security.RenewDelegationTokenHandler;
-import io.castellan.server.kafka.handler.security.SaslAuthenticateHandler;
-import io.castellan.server.kafka.handler.security.SaslHandshakeHandler;
 import io.castellan.server.kafka.handler.share.AlterShareGroupOffsetsHandler;
 import io.castellan.server.kafka.handler.share.DeleteShareGroupOffsetsHandler;
 import io.castellan.server.kafka.handler.share.DeleteShareGroupStateHandler;
@@ -191,8 +146,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The table of all Kafka APIs that the broker serves, each with its request record and its handler.
- * {@link BrokerLifecycle#serveControlPlane} adds those between the controller and the brokers. No
- * other API is advertised in ApiVersions.
+ * {@link BrokerLifecycle#serveControlPlane} adds those between the controller and the brokers, or
+ * forwards those that change the metadata. No other API is advertised in ApiVersions.
  */
 public final class KafkaApis {
   private static final Logger log = LoggerFactory.getLogger(KafkaApis.class);
@@ -422,30 +377,9 @@ public final class KafkaApis {
 
   /** Registers the handlers of the APIs that manage topics, partitions, configs and features. */
   public void serveAdmin(ListenerConfigValidator listenerValidator, UnsupportedTopics unsupported) {
-    registry.register(
-        CreateTopics.Request.class, new CreateTopicsHandler(metadataCache, store.topics(), config));
-    registry.register(
-        DeleteTopics.Request.class,
-        new DeleteTopicsHandler(metadataCache, store.topics(), config.topicCreation().deletable()));
-    registry.register(
-        CreatePartitions.Request.class, new CreatePartitionsHandler(metadataCache, store.topics()));
-    registry.register(ElectLeaders.Request.class, new ElectLeadersHandler(controllerClient));
-    registry.register(
-        AlterPartitionReassignments.Request.class,
-        new AlterPartitionReassignmentsHandler(controllerClient));
-    registry.register(
-        ListPartitionReassignments.Request.class,
-        new ListPartitionReassignmentsHandler(controllerClient));
-    registry.register(
-        DescribeConfigs.Request.class, new DescribeConfigsHandler(metadataCache, config));
-    registry.register(
-        AlterConfigs.Request.class,
-        new AlterConfigsHandler(
-            metadataCache, store.configs(), unsupported, config, listenerValidator));
-    registry.register(
-        IncrementalAlterConfigs.Request.class,
-        new IncrementalAlterConfigsHandler(
-            metadataCache, store.configs(), unsupported, config, listenerValidator));
+    AdminApis admin = new AdminApis(registry, config, metadataCache);
+    admin.serveTopics(store.topics(), controllerClient);
+    admin.serveConfigs(store.configs(), unsupported, listenerValidator);
     registry.register(ListConfigResources.Request.class, new ListConfigResourcesHandler(image));
     registry.register(
         UpdateFeatures.Request.class, new UpdateFeaturesHandler(metadataCache, store.features()));
@@ -453,31 +387,8 @@ public final class KafkaApis {
 
   /** Registers the API handlers for authentication, ACLs, quotas and delegation tokens. */
   void serveSecurity(AclStore acls, DelegationTokenManager tokens) {
-    registry.register(SaslHandshake.Request.class, new SaslHandshakeHandler());
-    registry.register(SaslAuthenticate.Request.class, new SaslAuthenticateHandler());
-    registry.register(
-        DescribeUserScramCredentials.Request.class, new DescribeUserScramCredentialsHandler(image));
-    registry.register(
-        AlterUserScramCredentials.Request.class,
-        new AlterUserScramCredentialsHandler(metadataCache, store.configs()));
-    registry.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
-    registry.register(CreateAcls.Request.class, new CreateAclsHandler(acls));
-    registry.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
-    registry.register(
-        DescribeClientQuotas.Request.class,
-        new DescribeClientQuotasHandler(() -> ClientQuotaLoader.quotaSnapshot(image.get())));
-    registry.register(
-        AlterClientQuotas.Request.class,
-        new AlterClientQuotasHandler(metadataCache, store.configs()));
-    DelegationTokenService tokenOperations = tokens.operations(metadataCache, store.tokens());
-    registry.register(
-        CreateDelegationToken.Request.class, new CreateDelegationTokenHandler(tokenOperations));
-    registry.register(
-        RenewDelegationToken.Request.class, new RenewDelegationTokenHandler(tokenOperations));
-    registry.register(
-        ExpireDelegationToken.Request.class, new ExpireDelegationTokenHandler(tokenOperations));
-    registry.register(
-        DescribeDelegationToken.Request.class, new DescribeDelegationTokenHandler(tokenOperations));
+    new AdminApis(registry, config, metadataCache)
+        .serveSecurity(store.configs(), acls, tokens.operations(metadataCache, store.tokens()));
   }
 
   /**

@@ -235,6 +235,7 @@ public final class KafkaBroker implements AutoCloseable {
             connector.connect(
                 config, network.controlPlane(), directories.online().get(0).path(), runtime));
     runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
+    lifecycle.onDirectoriesOpened(directories);
     await(lifecycle.checkClusterSupported());
     int storedId = directories.brokerId();
     ClusterAndBrokerId identity =
@@ -294,6 +295,7 @@ public final class KafkaBroker implements AutoCloseable {
             replication,
             runtime);
     reportDiskFailures(directories, onAllLogDirsFailed);
+    lifecycle().onLogsLoaded(storage.replicaManager());
     Executor reads = runtime.startBlockingPool("reader", storage.sizing().readThreadsPerDir());
     storage.onStalledLanesChanged(network::onStalledLanesChanged);
     BrokerCoordinators coordinators =
@@ -350,8 +352,8 @@ public final class KafkaBroker implements AutoCloseable {
     apis.serveSecurity(stored.acls, auth().tokens());
     lifecycle().serveControlPlane(network.apiTable(), data.replicas, partitions);
     apis.serveTelemetry(monitoring().telemetry());
-    if (sharedPort != null) {
-      return; // No consumer can connect, so there is no need to check the other brokers' versions.
+    if (sharedPort != null || config.kraft() != null) {
+      return; // No consumer can connect, or the finalized features decide on the group protocols.
     }
     coordinators.enableGroupProtocols(
         network.apiTable(),

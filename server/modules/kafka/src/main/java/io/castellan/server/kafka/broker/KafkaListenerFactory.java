@@ -8,10 +8,8 @@ import io.castellan.server.kafka.network.KafkaListener;
 import io.castellan.server.kafka.network.ListenerContext;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.net.ServerSocketListener;
 import io.castellan.server.net.SharedPort;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /** Binds listeners that share the broker's socket options, request handlers and limits. */
@@ -48,24 +46,11 @@ final class KafkaListenerFactory {
    */
   KafkaListener bind(Endpoint endpoint) throws IOException {
     return KafkaListener.bind(
-        new KafkaListener.Config(
-            endpoint.name(),
-            address(endpoint),
-            new ServerSocketListener.SocketOptions(
-                sockets.backlog(), sockets.sendBufferBytes(), sockets.receiveBufferBytes(), true),
-            sockets.requestMaxBytes(),
-            sockets.maxIdleMs(),
-            () -> security.authConfig(endpoint.name()),
-            sharedPort),
+        KafkaListener.Config.of(
+            endpoint, sockets, () -> security.authConfig(endpoint.name()), sharedPort),
         transport,
         handlers,
         codecs,
         context);
-  }
-
-  private static InetSocketAddress address(Endpoint endpoint) {
-    return endpoint.host().isEmpty()
-        ? new InetSocketAddress(endpoint.port())
-        : new InetSocketAddress(endpoint.host(), endpoint.port());
   }
 }

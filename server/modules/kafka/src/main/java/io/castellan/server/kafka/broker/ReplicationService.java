@@ -122,6 +122,7 @@ final class ReplicationService implements AutoCloseable {
     return (brokerId, brokerEpoch) -> {
       BrokerImage broker = metadataCache.image().broker(brokerId);
       return broker != null
+          && !metadataCache.image().inactiveBrokers().shuttingDown().contains(brokerId)
           && (brokerEpoch < 0 || broker.epoch() < 0 || broker.epoch() == brokerEpoch);
     };
   }

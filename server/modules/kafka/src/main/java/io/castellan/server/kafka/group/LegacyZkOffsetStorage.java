@@ -10,6 +10,21 @@ import java.util.function.Consumer;
  * and must not block.
  */
 public interface LegacyZkOffsetStorage {
+  /** The storage of a cluster without ZooKeeper. */
+  LegacyZkOffsetStorage NONE =
+      new LegacyZkOffsetStorage() {
+        @Override
+        public void commit(
+            String group, TopicPartition partition, long offset, Consumer<ErrorCode> callback) {
+          callback.accept(ErrorCode.UNSUPPORTED_VERSION);
+        }
+
+        @Override
+        public void fetch(
+            String group, TopicPartition partition, BiConsumer<ErrorCode, Long> callback) {
+          callback.accept(ErrorCode.UNSUPPORTED_VERSION, -1L);
+        }
+      };
 
   /** Returns whether the client-supplied group ID is valid as a single path element. */
   static boolean isValidGroup(String group) {

@@ -12,13 +12,10 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
-import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.partition.AlterPartitionResult;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
 import io.castellan.server.kafka.replication.core.IsrChange;
-import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
@@ -27,8 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.function.IntSupplier;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,31 +46,35 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
 
   private final ControllerClient controllerClient;
   private final IntSupplier brokerId;
-  private final Supplier<@Nullable BrokerClient> controller;
+  private final Sender sender;
   private final Lane lane;
   private final Map<TopicPartition, PendingChange> unsent = new LinkedHashMap<>();
-  private @Nullable BrokerClient negotiatedClient;
-  private int version;
+
   private boolean sendScheduled;
   private boolean requestInFlight;
 
   private record PendingChange(
       Uuid topicId, IsrChange change, Consumer<AlterPartitionResult> callback) {}
 
-  /**
-   * Creates the manager.
-   *
-   * @param controller supplies, on the lane, the client for a remote controller, or null if there
-   *     is none
-   */
+  /** Sends AlterPartition to a controller that is not called directly. */
+  public interface Sender {
+    /**
+     * Sends a request once.
+     *
+     * @param request builds the request in the version that is sent
+     * @param done receives the response on the lane, or null if there is none
+     */
+    void send(
+        IntFunction<AlterPartition.Request> request,
+        int maxVersion,
+        Consumer<AlterPartition.@Nullable Response> done);
+  }
+
   public AlterPartitionManager(
-      ControllerClient controllerClient,
-      IntSupplier brokerId,
-      Supplier<@Nullable BrokerClient> controller,
-      Lane lane) {
+      ControllerClient controllerClient, IntSupplier brokerId, Sender sender, Lane lane) {
     this.brokerId = brokerId;
     this.controllerClient = controllerClient;
-    this.controller = controller;
+    this.sender = sender;
     this.lane = lane;
   }
 
@@ -161,69 +162,23 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
       return;
     }
     requestInFlight = true;
-    BrokerClient client = controller.get();
-    if (client == null) {
-      finishRequest(new LinkedHashMap<>(unsent));
-    } else if (client != negotiatedClient) {
-      negotiateVersion(client);
-    } else {
-      send(client);
-    }
-  }
-
-  /**
-   * Sends ApiVersions to the controller to choose the AlterPartition version. The inter-broker
-   * protocol version does not determine which versions the controller supports.
-   */
-  private void negotiateVersion(BrokerClient client) {
-    BrokerApiVersions.fetch(
-        client,
-        supported ->
-            lane.execute(
-                () -> {
-                  negotiatedClient = client;
-                  version =
-                      supported.usableVersion(
-                          ApiKey.ALTER_PARTITION, ApiKey.ALTER_PARTITION.maxVersion());
-                  requestInFlight = false;
-                  send();
-                }),
-        reason -> lane.execute(() -> finishRequest(new LinkedHashMap<>(unsent))));
-  }
-
-  private void send(BrokerClient client) {
     Map<TopicPartition, PendingChange> batch = new LinkedHashMap<>(unsent);
     unsent.clear();
     boolean allHaveIds = batch.values().stream().noneMatch(pending -> pending.topicId.isZero());
-    int apiVersion = allHaveIds ? version : Math.min(version, FIRST_VERSION_WITH_TOPIC_IDS - 1);
-    client.send(
-        ApiKey.ALTER_PARTITION,
-        apiVersion,
-        buildRequest(batch, apiVersion),
-        AlterPartition.Response.class,
-        new BrokerResponseCallback<AlterPartition.Response>() {
-          @Override
-          public void onResponse(AlterPartition.Response response) {
-            Map<TopicPartition, AlterPartitionResult> results = parseResults(batch, response);
-            lane.execute(
-                () -> {
-                  Map<TopicPartition, PendingChange> unanswered = new LinkedHashMap<>(batch);
-                  results.forEach(
-                      (partition, result) -> {
-                        PendingChange pending = unanswered.get(partition);
-                        if (pending != null && !(result instanceof AlterPartitionResult.Unknown)) {
-                          unanswered.remove(partition);
-                          pending.callback.accept(result);
-                        }
-                      });
-                  finishRequest(unanswered);
-                });
+    sender.send(
+        version -> buildRequest(batch, version),
+        allHaveIds ? ApiKey.ALTER_PARTITION.maxVersion() : FIRST_VERSION_WITH_TOPIC_IDS - 1,
+        response -> {
+          if (response != null) {
+            parseResults(batch, response)
+                .forEach(
+                    (partition, result) -> {
+                      if (!(result instanceof AlterPartitionResult.Unknown)) {
+                        requireNonNull(batch.remove(partition)).callback.accept(result);
+                      }
+                    });
           }
-
-          @Override
-          public void onFailure(String reason) {
-            lane.execute(() -> finishRequest(batch));
-          }
+          finishRequest(batch);
         });
   }
 
@@ -310,7 +265,6 @@ public final class AlterPartitionManager implements IsrChangeSubmitter {
             () -> {
               unanswered.forEach(
                   (partition, pending) -> {
-                    unsent.remove(partition, pending);
                     pending.callback.accept(new AlterPartitionResult.Unknown());
                   });
               requestInFlight = false;

@@ -6,11 +6,14 @@ import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.store.AclStore;
 import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.metrics.MetricRegistry;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.OptionalInt;
@@ -42,7 +45,8 @@ public interface BrokerLifecycle extends AutoCloseable {
         BrokerConfig config,
         InterBrokerClientFactory clientFactory,
         Path directory,
-        BrokerResources resources);
+        BrokerResources resources)
+        throws IOException;
   }
 
   MetadataCache metadataCache();
@@ -50,6 +54,17 @@ public interface BrokerLifecycle extends AutoCloseable {
   MetadataStore store();
 
   ControllerClient controllerClient();
+
+  /** Gives the life cycle the log directories, before anything else is called. */
+  default void onDirectoriesOpened(LogDirectories directories) {}
+
+  /** Gives the life cycle the recovered logs, before {@link #serveControlPlane}. */
+  default void onLogsLoaded(ReplicaManager logs) {}
+
+  /** Returns whether the active controller runs in this process. */
+  default boolean isController() {
+    return metadataCache().isController();
+  }
 
   /** Checks that this release can join the cluster, without writing anything. */
   CompletableFuture<Void> checkClusterSupported();

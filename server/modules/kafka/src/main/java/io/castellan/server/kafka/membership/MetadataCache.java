@@ -35,6 +35,7 @@ public final class MetadataCache {
   private final Consumer<ClusterImage> onPublished;
   private volatile ClusterImage image = ClusterImage.empty("");
   private volatile int brokerId = -1;
+  private volatile boolean forwards;
   private ClusterMetadataDelta pendingDelta = new ClusterMetadataDelta();
   private final List<BiConsumer<ClusterImage, ClusterImage>> imageListeners = new ArrayList<>();
 
@@ -60,9 +61,17 @@ public final class MetadataCache {
     return brokerId;
   }
 
-  /** Returns whether the image names this broker as the controller. */
+  /** Returns whether this node is the controller. */
   public boolean isController() {
-    return brokerId >= 0 && image.controllerId() == brokerId;
+    return brokerId >= 0 && image.controllerId() == brokerId && !forwards;
+  }
+
+  /**
+   * Marks the cache as that of a KRaft broker. Its image names as the controller a broker that only
+   * forwards, because clients cannot reach the real one.
+   */
+  public void markForwarding() {
+    forwards = true;
   }
 
   /**
@@ -114,17 +123,28 @@ public final class MetadataCache {
     if (!pendingDelta.isEmpty()) {
       ClusterMetadataDelta delta = pendingDelta;
       pendingDelta = new ClusterMetadataDelta();
-      ClusterImage before = image;
-      size.apply(before, delta);
-      topicAccount.set(size.topicBytes());
-      configAccount.set(size.configBytes());
-      image = before.apply(delta);
-      onPublished.accept(image);
-      for (BiConsumer<ClusterImage, ClusterImage> listener : imageListeners) {
-        listener.accept(before, image);
-      }
-      imageWaiters.onImage(image);
+      setImage(image.apply(delta), delta);
     }
+  }
+
+  /** Publishes an image that was built from the metadata log. */
+  public void replace(ClusterImage next, int controllerId) {
+    ClusterMetadataDelta naming = new ClusterMetadataDelta();
+    naming.setController(controllerId);
+    setImage(next.apply(naming), next.changesSince(image));
+  }
+
+  private void setImage(ClusterImage next, ClusterMetadataDelta delta) {
+    ClusterImage before = image;
+    size.apply(before, delta);
+    topicAccount.set(size.topicBytes());
+    configAccount.set(size.configBytes());
+    image = next;
+    onPublished.accept(image);
+    for (BiConsumer<ClusterImage, ClusterImage> listener : imageListeners) {
+      listener.accept(before, image);
+    }
+    imageWaiters.onImage(image);
   }
 
   /** Publishes pending changes and returns the image. Must be called on the lane. */

@@ -1,6 +1,8 @@
 package io.castellan.server.kafka.metadata;
 
+import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * The replica assignment of one partition.
@@ -25,5 +27,26 @@ public record ReplicaAssignment(
 
   public boolean isBeingReassigned() {
     return !adding.isEmpty() || !removing.isEmpty();
+  }
+
+  /** Returns the replicas without those that a reassignment is adding. */
+  public List<Integer> originalReplicas() {
+    return replicas.stream().filter(id -> !adding.contains(id)).toList();
+  }
+
+  /** Returns the replicas without those that a reassignment is removing. */
+  public List<Integer> targetReplicas() {
+    return replicas.stream().filter(id -> !removing.contains(id)).toList();
+  }
+
+  /** Returns the assignment while the original replicas are moved to the target. */
+  public ReplicaAssignment reassignedTo(List<Integer> target) {
+    List<Integer> original = originalReplicas();
+    Set<Integer> all = new LinkedHashSet<>(target);
+    all.addAll(original);
+    return new ReplicaAssignment(
+        List.copyOf(all),
+        all.stream().filter(id -> !original.contains(id)).toList(),
+        all.stream().filter(id -> !target.contains(id)).toList());
   }
 }

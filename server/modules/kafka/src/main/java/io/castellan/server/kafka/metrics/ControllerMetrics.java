@@ -4,6 +4,7 @@ import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
@@ -14,7 +15,7 @@ import java.util.function.ToIntFunction;
  *
  * @param image supplies the current image; must be thread-safe
  */
-public record ControllerMetrics(int brokerId, Supplier<ClusterImage> image) {
+public record ControllerMetrics(BooleanSupplier isController, Supplier<ClusterImage> image) {
   /** Registers the {@code KafkaController} metrics. */
   public void declare(MetricRegistry registry) {
     MBeanNamePrefix type = new MBeanNamePrefix("kafka.controller", "KafkaController");
@@ -39,6 +40,10 @@ public record ControllerMetrics(int brokerId, Supplier<ClusterImage> image) {
             "PreferredReplicaImbalanceCount",
             "Partitions not led by their preferred replica; reported by the controller"),
         onController(cluster -> count(cluster, ControllerMetrics::isImbalanced)));
+  }
+
+  /** Registers the count of a broker's own replicas that are offline. */
+  public void declareOfflineReplicas(MetricRegistry registry, int brokerId) {
     registry.gauge(
         new MBeanNamePrefix("kafka.server", "ReplicaManager")
             .metric("OfflineReplicaCount", "Replicas on this broker in failed log directories"),
@@ -48,7 +53,7 @@ public record ControllerMetrics(int brokerId, Supplier<ClusterImage> image) {
   private Supplier<Integer> onController(ToIntFunction<ClusterImage> value) {
     return () -> {
       ClusterImage cluster = image.get();
-      return cluster.controllerId() == brokerId ? value.applyAsInt(cluster) : 0;
+      return isController.getAsBoolean() ? value.applyAsInt(cluster) : 0;
     };
   }
 

@@ -1,6 +1,8 @@
 package io.castellan.server.kafka.network;
 
 import io.castellan.kafka.protocol.ApiKey;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Binds a handler to its API. The API key and the response type follow from the request record: the
@@ -18,7 +20,7 @@ public record KafkaApiHandlerBinding<Q extends Record, R extends Record>(
     this(apiOf(requestType), requestType, responseTypeOf(requestType), handler);
   }
 
-  private static ApiKey apiOf(Class<?> requestType) {
+  static ApiKey apiOf(Class<?> requestType) {
     String name = requestType.getName();
     if (name.endsWith(REQUEST_SUFFIX)) {
       String message =
@@ -42,5 +44,13 @@ public record KafkaApiHandlerBinding<Q extends Record, R extends Record>(
     } catch (ClassNotFoundException e) {
       throw new IllegalStateException(requestType.getName() + " has no response record", e);
     }
+  }
+
+  /**
+   * Calls the handler with a request of this API. {@code done} receives null in place of a closed
+   * connection.
+   */
+  public void call(RequestContext context, Record request, Consumer<@Nullable Record> done) {
+    handler.handle(context, requestType.cast(request), new CallbackResponder<>(done::accept));
   }
 }

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * registry.
  *
  * <p>Handlers are registered while the broker is assembled. Once a listener is open, the only
- * allowed change is to lower an advertised version.
+ * allowed change is to limit an advertised version.
  */
 public final class KafkaApiHandlerRegistry {
 
@@ -67,6 +67,13 @@ public final class KafkaApiHandlerRegistry {
   public <Q extends Record, R extends Record> void register(
       Class<Q> requestType, KafkaApiHandler<Q, R> handler, int maxVersion) {
     add(new KafkaApiHandlerBinding<>(requestType, handler), maxVersion);
+  }
+
+  /** Like {@link #register}, but in the place of any handler that the API has. */
+  public <Q extends Record, R extends Record> void replace(
+      Class<Q> requestType, KafkaApiHandler<Q, R> handler) {
+    table.remove(KafkaApiHandlerBinding.apiOf(requestType));
+    register(requestType, handler);
   }
 
   private void add(KafkaApiHandlerBinding<?, ?> binding, int maxVersion) {

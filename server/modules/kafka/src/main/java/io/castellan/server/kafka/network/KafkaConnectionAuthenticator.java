@@ -64,6 +64,14 @@ public final class KafkaConnectionAuthenticator {
     this.state = saslConfig == null ? State.COMPLETE : State.HANDSHAKE;
   }
 
+  /** Returns the state of a client that a broker has authenticated and speaks for. */
+  static KafkaConnectionAuthenticator ofForwarded(KafkaConnectionIdentity client, boolean byToken) {
+    KafkaConnectionAuthenticator forwarded =
+        new KafkaConnectionAuthenticator(client, null, Clock.SYSTEM);
+    forwarded.tokenAuthenticated = byToken;
+    return forwarded;
+  }
+
   /** Returns the client's identity as authenticated so far. */
   public KafkaConnectionIdentity identity() {
     return identity;

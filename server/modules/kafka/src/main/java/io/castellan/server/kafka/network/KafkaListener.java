@@ -4,6 +4,8 @@ import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.SocketLimits;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.ConnectionAcceptThrottle;
 import io.castellan.server.net.ConnectionSource;
@@ -47,7 +49,26 @@ public final class KafkaListener implements AutoCloseable {
       int maxRequestBytes,
       long maxIdleMs,
       Supplier<ListenerAuthConfig> authConfig,
-      @Nullable SharedPort sharedPort) {}
+      @Nullable SharedPort sharedPort) {
+    /** Returns the config of an entry of {@code listeners}. */
+    public static Config of(
+        Endpoint endpoint,
+        SocketLimits sockets,
+        Supplier<ListenerAuthConfig> authConfig,
+        @Nullable SharedPort sharedPort) {
+      return new Config(
+          endpoint.name(),
+          endpoint.host().isEmpty()
+              ? new InetSocketAddress(endpoint.port())
+              : new InetSocketAddress(endpoint.host(), endpoint.port()),
+          new ServerSocketListener.SocketOptions(
+              sockets.backlog(), sockets.sendBufferBytes(), sockets.receiveBufferBytes(), true),
+          sockets.requestMaxBytes(),
+          sockets.maxIdleMs(),
+          authConfig,
+          sharedPort);
+    }
+  }
 
   private static final Logger log = LoggerFactory.getLogger(KafkaListener.class);
 

@@ -46,4 +46,17 @@ public record ListenerContext(
         Authorizer.ALLOW_ALL,
         ClientQuotaManager.none());
   }
+
+  /** Returns a copy with the given ACLs and client quotas. */
+  public ListenerContext with(Authorizer newAuthorizer, ClientQuotaManager newQuotas) {
+    return new ListenerContext(
+        connectionQuotas,
+        produceLimiter,
+        partialFrames,
+        metrics,
+        advertisedChecker,
+        startupGate,
+        newAuthorizer,
+        newQuotas);
+  }
 }

@@ -246,6 +246,16 @@ public final class RequestContext {
     return LogCluster.isPrivate(topic) && !authorizer.isBroker(connection);
   }
 
+  /**
+   * Returns whether the caller is the AMQP server, which alone creates and places the private
+   * topics.
+   */
+  public boolean ownsTopic(String topic) {
+    return LogCluster.isPrivate(topic)
+        && !isBarredFrom(topic)
+        && clientId().equals(LOG_CLUSTER_CLIENT_ID);
+  }
+
   public Authorizer authorizer() {
     return authorizer;
   }

@@ -67,6 +67,26 @@ final class IsrManager {
         nowMs());
   }
 
+  /** Takes an ISR or replicas that the controller has changed within the leader epoch. */
+  void amend(PartitionRole role, long logEndOffset) {
+    List<Integer> before = tracker.isr();
+    tracker.amend(role.replicas(), role.isr(), role.partitionEpoch(), logEndOffset, nowMs());
+    if (!before.equals(tracker.isr())) {
+      onCommitted(before, role.leaderEpoch());
+    }
+  }
+
+  private void onCommitted(List<Integer> before, int leaderEpoch) {
+    log.info(
+        "ISR updated partition={} from={} to={} leaderEpoch={} partitionEpoch={}",
+        topicPartition,
+        before,
+        tracker.isr(),
+        leaderEpoch,
+        tracker.partitionEpoch());
+    context.stats().onIsrChange(before.size(), tracker.isr().size());
+  }
+
   /** Gives up leadership. An in-flight ISR change is not retried. */
   void resign() {
     tracker.resign();
@@ -145,14 +165,7 @@ final class IsrManager {
       if (committed.leader() == brokerId
           && tracker.onCommitted(
               committed.leaderEpoch(), committed.isr(), committed.partitionEpoch())) {
-        log.info(
-            "ISR updated partition={} from={} to={} leaderEpoch={} partitionEpoch={}",
-            topicPartition,
-            before,
-            committed.isr(),
-            committed.leaderEpoch(),
-            committed.partitionEpoch());
-        context.stats().onIsrChange(before.size(), committed.isr().size());
+        onCommitted(before, committed.leaderEpoch());
         onIsrUpdate.run();
       }
       return;

@@ -20,6 +20,8 @@ import java.util.Map;
  * @param topicConfig the overrides from the topic's config znode
  * @param addingReplicas the replicas that a reassignment is adding
  * @param removingReplicas the replicas that a reassignment is removing
+ * @param withinEpoch whether a newer partition epoch counts without a newer leader epoch, as in
+ *     KRaft mode
  */
 public record LeaderAndIsrPartitionState(
     TopicPartition topicPartition,
@@ -32,7 +34,8 @@ public record LeaderAndIsrPartitionState(
     boolean isNew,
     Map<String, String> topicConfig,
     List<Integer> addingReplicas,
-    List<Integer> removingReplicas) {
+    List<Integer> removingReplicas,
+    boolean withinEpoch) {
 
   /** Makes immutable copies of the collection arguments. */
   public LeaderAndIsrPartitionState {
@@ -41,6 +44,34 @@ public record LeaderAndIsrPartitionState(
     topicConfig = Map.copyOf(topicConfig);
     addingReplicas = List.copyOf(addingReplicas);
     removingReplicas = List.copyOf(removingReplicas);
+  }
+
+  /** Creates the state that a LeaderAndIsr request carries. */
+  public LeaderAndIsrPartitionState(
+      TopicPartition topicPartition,
+      Uuid topicId,
+      int leader,
+      int leaderEpoch,
+      List<Integer> isr,
+      List<Integer> replicas,
+      int partitionEpoch,
+      boolean isNew,
+      Map<String, String> topicConfig,
+      List<Integer> addingReplicas,
+      List<Integer> removingReplicas) {
+    this(
+        topicPartition,
+        topicId,
+        leader,
+        leaderEpoch,
+        isr,
+        replicas,
+        partitionEpoch,
+        isNew,
+        topicConfig,
+        addingReplicas,
+        removingReplicas,
+        false);
   }
 
   /** Creates the state of a partition that is not being reassigned. */
@@ -74,5 +105,16 @@ public record LeaderAndIsrPartitionState(
    */
   boolean isWaitingForOtherIsrMember(int brokerId) {
     return leader < 0 && isr.stream().anyMatch(id -> id != brokerId);
+  }
+
+  /** Returns true if this state changes the ISR or the replicas within the role's leader epoch. */
+  boolean amends(PartitionRole role) {
+
+    return withinEpoch
+        && leaderEpoch == role.leaderEpoch()
+        && (partitionEpoch > role.partitionEpoch()
+            || !replicas.equals(role.replicas())
+            || !addingReplicas.equals(role.addingReplicas())
+            || !removingReplicas.equals(role.removingReplicas()));
   }
 }

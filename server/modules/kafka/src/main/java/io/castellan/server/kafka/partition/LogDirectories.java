@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
@@ -60,6 +61,8 @@ public final class LogDirectories implements AutoCloseable {
 
   private final Map<TopicPartition, LogDirectory> preferred = new ConcurrentHashMap<>();
   private volatile Consumer<Path> onOffline = path -> {};
+  private volatile Consumer<TopicPartition> onMoved = partition -> {};
+  private volatile Set<Path> cordoned = Set.of();
   private volatile boolean possibleDataLoss;
   private volatile @Nullable StorageException lastFailure;
 
@@ -421,7 +424,7 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Returns the directory that holds a partition, or null if there is none. */
-  @Nullable LogDirectory directoryOf(TopicPartition partition) {
+  public @Nullable LogDirectory directoryOf(TopicPartition partition) {
     return locations.get(partition);
   }
 
@@ -434,7 +437,47 @@ public final class LogDirectories implements AutoCloseable {
   /** Records that a partition is now in this directory. */
   void assign(TopicPartition partition, LogDirectory directory) {
     preferred.remove(partition);
-    locations.put(partition, directory);
+    LogDirectory previous = locations.put(partition, directory);
+    if (previous != null && previous != directory) {
+      onMoved.accept(partition);
+    }
+  }
+
+  /** Registers a listener that is called when a log has moved to another directory. */
+  public void onMoved(Consumer<TopicPartition> listener) {
+    onMoved = listener;
+  }
+
+  /** Sets the directories that take no new replicas (KIP-1066). */
+  public void setCordoned(Set<Path> paths) {
+    cordoned = Set.copyOf(paths);
+  }
+
+  public Set<Path> cordoned() {
+    return cordoned;
+  }
+
+  /** Returns true if a directory that was online at startup has failed. */
+  public boolean hasFailedSinceStartup() {
+    return offline.size() > offlineAtStartup.size();
+  }
+
+  /**
+   * Takes all other directories offline at startup, because they could not be formatted.
+   *
+   * @throws StorageException if none is left
+   */
+  public void keepOnly(Set<Path> formatted) {
+    for (LogDirectory directory : online()) {
+      if (!formatted.contains(directory.path())) {
+        offlineAtStartup.add(directory.path());
+        takeOffline(
+            directory.path(),
+            StorageException.invalidState(
+                directory.path(), "the directory could not be formatted"));
+      }
+    }
+    checkOnline();
   }
 
   /** Sets the directory in which to create a partition that this broker does not host yet. */

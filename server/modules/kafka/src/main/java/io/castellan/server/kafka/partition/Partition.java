@@ -342,6 +342,31 @@ public final class Partition {
     delayedFetches.wakeAll();
   }
 
+  /**
+   * Takes a new ISR or assignment within the current leader epoch. A leader may know a newer ISR
+   * already, from the response to its own change, but such a response does not list the replicas.
+   */
+  void amend(LeaderAndIsrPartitionState partitionState) {
+    commitAppends();
+    PartitionRole amended = PartitionRole.of(partitionState, brokerId);
+    role =
+        role.partitionEpoch() > amended.partitionEpoch()
+            ? amended.withIsr(role.isr(), role.partitionEpoch())
+            : amended;
+    if (!role.isLeader()) {
+      return;
+    }
+    if (isrManager != null) {
+      isrManager.amend(role, partitionLog.logEndOffset());
+    } else if (role.replicas().size() > 1) {
+      // The only replica has committed all its records, so a follower needs no more than those.
+      isrManager = new IsrManager(topicPartition, brokerId, executor, context, this::onIsrUpdate);
+      isrManager.becomeLeader(
+          partitionState, partitionLog.highWatermark(), partitionLog.logEndOffset());
+    }
+    onIsrUpdate();
+  }
+
   private void makeLeader(LeaderAndIsrPartitionState partitionState) {
     long epochStartOffset = partitionLog.becomeLeader(partitionState.leaderEpoch());
     stopFollowing();

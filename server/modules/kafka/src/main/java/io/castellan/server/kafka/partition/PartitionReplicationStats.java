@@ -88,18 +88,7 @@ public final class PartitionReplicationStats {
             "FailedIsrUpdatesPerSec", "ISR updates that were rejected or got no response"),
         "failedUpdates",
         isrFailures::sum);
-    MBeanNamePrefix controller = new MBeanNamePrefix("kafka.controller", "ControllerStats");
-    registry.timer(
-        controller.metric(
-            "LeaderElectionRateAndTimeMs",
-            "Time to elect a partition leader as controller, in milliseconds"),
-        electionMicros);
-    registry.counter(
-        controller.metric(
-            "UncleanLeaderElectionsPerSec",
-            "Unclean leader elections, which may have lost records"),
-        "elections",
-        uncleanElections::sum);
+    declareControllerMetrics(registry);
     registry.counter(
         MetricDescriptor.of(
             "castellan_committed_records_lost_total",
@@ -112,5 +101,21 @@ public final class PartitionReplicationStats {
             "Times that a replica with possible data loss was denied leadership or ISR membership"),
         "",
         lossesPrevented::sum);
+  }
+
+  /** Declares the leader election metrics alone. */
+  public void declareControllerMetrics(MetricRegistry registry) {
+    MBeanNamePrefix controller = new MBeanNamePrefix("kafka.controller", "ControllerStats");
+    registry.timer(
+        controller.metric(
+            "LeaderElectionRateAndTimeMs",
+            "Time to elect a partition leader as controller, in milliseconds"),
+        electionMicros);
+    registry.counter(
+        controller.metric(
+            "UncleanLeaderElectionsPerSec",
+            "Unclean leader elections, which may have lost records"),
+        "elections",
+        uncleanElections::sum);
   }
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.PartitionLog;
@@ -296,6 +297,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         && !directories.isOffline(currentDirectory)
         && served.role().error() != ErrorCode.KAFKA_STORAGE_ERROR
         && served.role().leaderEpoch() >= partitionState.leaderEpoch()
+        && !partitionState.amends(served.role())
         && (partitionState.topicId().isZero() || partitionState.topicId().equals(served.topicId()))
         && partitionState.replicas().contains(managerConfig.brokerId());
   }
@@ -341,6 +343,9 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         return ErrorCode.KAFKA_STORAGE_ERROR;
       }
       if (partitionState.leaderEpoch() <= partition.role().leaderEpoch()) {
+        if (partitionState.amends(partition.role())) {
+          partition.amend(partitionState);
+        }
         registry.put(partition.handle(), partitionState.topicId());
         return ErrorCode.STALE_CONTROLLER_EPOCH;
       }
@@ -490,12 +495,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
               partitionState.topicId());
       return false;
     }
-    partition.topicIdState().cancelPendingWrite();
-    Path strayDirectory = hosted.directory().renameToStray(partition.log());
-    listener.onDeleted(topicPartition);
-    owner.remove(topicPartition);
-    logManager.deleteFutureLog(owner, topicPartition);
-    logManager.refreshCheckpoints(hosted.directory());
+    Path strayDirectory = setAside(owner, hosted);
     owner
         .logger()
         .log(
@@ -510,6 +510,57 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
             partition.topicId(),
             partitionState.topicId());
     return true;
+  }
+
+  /**
+   * Renames the logs that are no longer this broker's to {@code -stray} directories. A KRaft broker
+   * is not told of the replicas that were deleted while it was down. Later state changes run
+   * afterwards.
+   *
+   * @param assignedId returns the topic id of a partition that this broker hosts, and otherwise
+   *     null
+   */
+  public void setAsideStrays(Function<TopicPartition, @Nullable Uuid> assignedId) {
+    for (TopicPartition topicPartition : directories.locations().keySet()) {
+      submit(
+          topicPartition,
+          owner -> {
+            StorageLane.HostedPartition hosted = owner.get(topicPartition);
+            if (hosted == null || directories.isOffline(hosted.directory())) {
+              return;
+            }
+            Uuid topicId = assignedId.apply(topicPartition);
+            try {
+              if (topicId != null && logManager.checkOrAssignTopicId(hosted, topicId)) {
+                return;
+              }
+              Path stray = setAside(owner, hosted);
+              directories.unassign(topicPartition);
+              owner
+                  .logger()
+                  .log(
+                      log,
+                      Level.WARN,
+                      "Renamed the log of a replica that was deleted or moved while this broker was down. Delete the directory if its records are not needed",
+                      topicPartition,
+                      "directory={}",
+                      stray);
+            } catch (StorageException e) {
+              logManager.onWriteFailure(hosted.directory(), e);
+            }
+          });
+    }
+  }
+
+  private Path setAside(StorageLane owner, StorageLane.HostedPartition hosted) {
+    Partition partition = hosted.partition();
+    partition.topicIdState().cancelPendingWrite();
+    Path strayDirectory = hosted.directory().renameToStray(partition.log());
+    listener.onDeleted(partition.topicPartition());
+    owner.remove(partition.topicPartition());
+    logManager.deleteFutureLog(owner, partition.topicPartition());
+    logManager.refreshCheckpoints(hosted.directory());
+    return strayDirectory;
   }
 
   @Override

@@ -11,6 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The cluster's ACLs. Thread-safe. */
 public interface AclStore {
+  /** The error for an ACL that a store cannot hold. */
+  record Refusal(ErrorCode code, String message) {}
+
   /** Returns the latest snapshot of all ACLs. */
   KafkaAclSnapshot snapshot();
 
@@ -24,7 +27,7 @@ public interface AclStore {
       ResourcePattern pattern, UnaryOperator<Set<KafkaAclEntry>> updater, Consumer<ErrorCode> done);
 
   /** Returns why the store cannot hold an ACL, or null if it can. */
-  default @Nullable String refusal(ResourcePattern pattern, KafkaAclEntry entry) {
+  default @Nullable Refusal refusal(ResourcePattern pattern, KafkaAclEntry entry) {
     return null;
   }
 }

@@ -1,9 +1,14 @@
 package io.castellan.server.kafka.store;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
+import io.castellan.server.auth.ScramHash;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -57,4 +62,25 @@ public interface ConfigStore {
    */
   CompletableFuture<List<String>> readTopicConfigs(
       BiConsumer<String, Map<String, String>> onRead, BiConsumer<String, String> onUnreadable);
+
+  /** Like {@link #replace}, but sets a user's SCRAM credentials from salted passwords. */
+  default void setPasswords(
+      String entityPath,
+      VersionedConfig expected,
+      List<AlterUserScramCredentials.Request.ScramCredentialUpsertion> passwords,
+      Runnable onConflict,
+      Consumer<ErrorCode> done) {
+    Map<String, String> config = new TreeMap<>(expected.config());
+    for (var password : passwords) {
+      ScramHash hash = requireNonNull(ScramHash.forCode(password.mechanism()));
+      config.put(
+          hash.mechanism(),
+          hash.credential(
+                  password.salt().toByteArray(),
+                  password.saltedPassword().toByteArray(),
+                  password.iterations())
+              .text());
+    }
+    replace(entityPath, expected, config, onConflict, done);
+  }
 }

@@ -3,7 +3,6 @@ package io.castellan.server.kafka.controller.core;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.PartitionState;
-import java.util.HashSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -63,7 +62,7 @@ final class IsrChangeProcessor {
             request.leaderEpoch(),
             request.isr(),
             request.recovering());
-    ErrorCode error = validate(request, proposed, partition, state);
+    ErrorCode error = validate(request, partition, state);
     if (error != null) {
       if (error == ErrorCode.INELIGIBLE_REPLICA && hasStaleBrokerEpoch(request)) {
         output.addRejectedIsrExpansion(request.topicPartition());
@@ -85,39 +84,11 @@ final class IsrChangeProcessor {
    * proposed ISR should be written to ZooKeeper.
    */
   private @Nullable ErrorCode validate(
-      IsrChangeRequest request,
-      PartitionState proposed,
-      ControllerPartitionState partition,
-      PartitionState state) {
-    if (request.leaderEpoch() > state.leaderEpoch()
-        || request.partitionEpoch() > partition.version) {
-      // The request has a newer epoch than this controller knows, so a newer controller must have
-      // been elected.
-      return ErrorCode.NOT_CONTROLLER;
-    }
-    if (request.leaderEpoch() < state.leaderEpoch()) {
-      return ErrorCode.FENCED_LEADER_EPOCH;
-    }
-    if (hasSameLeaderAndIsr(proposed, state)) {
-      return ErrorCode.NONE;
-    }
-    if (request.partitionEpoch() < partition.version) {
-      return ErrorCode.INVALID_UPDATE_VERSION;
-    }
-    // KIP-704: a recovering leader is the only ISR member, and a recovered leader cannot become
-    // recovering again.
-    if (request.leader() != state.leader()
-        || !request.isr().contains(request.leader())
-        || (request.recovering() && (request.isr().size() > 1 || !state.recovering()))) {
-      return ErrorCode.INVALID_REQUEST;
-    }
-    return areEligible(request, partition, state) ? null : ErrorCode.INELIGIBLE_REPLICA;
-  }
-
-  private static boolean hasSameLeaderAndIsr(PartitionState proposed, PartitionState state) {
-    return proposed.leader() == state.leader()
-        && new HashSet<>(proposed.isr()).equals(new HashSet<>(state.isr()))
-        && proposed.recovering() == state.recovering();
+      IsrChangeRequest request, ControllerPartitionState partition, PartitionState state) {
+    ErrorCode error = request.check(state, partition.version);
+    return error != null || areEligible(request, partition, state)
+        ? error
+        : ErrorCode.INELIGIBLE_REPLICA;
   }
 
   /**

@@ -1,7 +1,11 @@
 package io.castellan.server.kafka.controller.core;
 
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A leader's request to change the ISR of one partition, as sent in AlterPartition (KIP-497).
@@ -27,5 +31,37 @@ public record IsrChangeRequest(
   public IsrChangeRequest {
     isr = List.copyOf(isr);
     brokerEpochs = List.copyOf(brokerEpochs);
+  }
+
+  /**
+   * Checks the request against a partition's state, but not whether the new members are eligible.
+   *
+   * @return {@code NONE} if the state is the requested one already, the error if the request is
+   *     stale or invalid, and otherwise null
+   */
+  public @Nullable ErrorCode check(PartitionState state, int stateEpoch) {
+    if (leaderEpoch > state.leaderEpoch() || partitionEpoch > stateEpoch) {
+      // The request has a newer epoch than this controller knows, so a newer controller must have
+      // been elected.
+      return ErrorCode.NOT_CONTROLLER;
+    }
+    if (leaderEpoch < state.leaderEpoch()) {
+      return ErrorCode.FENCED_LEADER_EPOCH;
+    }
+    if (leader == state.leader()
+        && Set.copyOf(isr).equals(Set.copyOf(state.isr()))
+        && recovering == state.recovering()) {
+      return ErrorCode.NONE;
+    }
+    if (partitionEpoch < stateEpoch) {
+      return ErrorCode.INVALID_UPDATE_VERSION;
+    }
+    // KIP-704: a recovering leader is the only ISR member, and a recovered leader cannot become
+    // recovering again.
+    return leader != state.leader()
+            || !isr.contains(leader)
+            || (recovering && (isr.size() > 1 || !state.recovering()))
+        ? ErrorCode.INVALID_REQUEST
+        : null;
   }
 }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param notShuttingDown whether a replica's broker is not in controlled shutdown
  * @param controllerEpoch the epoch to put in new states
  */
-record PartitionLeaderElection(
+public record PartitionLeaderElection(
     List<Integer> replicas,
     IntPredicate online,
     IntPredicate notShuttingDown,
@@ -27,7 +27,7 @@ record PartitionLeaderElection(
    *
    * @return null if no replica is online
    */
-  @Nullable PartitionState initialState() {
+  public @Nullable PartitionState initialState() {
     List<Integer> isr = preferNotShuttingDown(replicas.stream().filter(online::test).toList());
     return isr.isEmpty() ? null : new PartitionState(controllerEpoch, isr.get(0), 0, isr, false);
   }
@@ -65,7 +65,7 @@ record PartitionLeaderElection(
    *
    * @return the same instance if nothing changes
    */
-  PartitionState removeOfflineReplicas(PartitionState state, boolean unclean) {
+  public PartitionState removeOfflineReplicas(PartitionState state, boolean unclean) {
     List<Integer> alive =
         state.isr().stream().filter(id -> replicas.contains(id) && online.test(id)).toList();
     if (alive.isEmpty()) {
@@ -92,7 +92,8 @@ record PartitionLeaderElection(
    * @return the unchanged state if neither the ISR nor the ELR has a replica outside {@code
    *     dataLossSuspects}
    */
-  PartitionState excludeDataLossSuspects(PartitionState state, Set<Integer> dataLossSuspects) {
+  public PartitionState excludeDataLossSuspects(
+      PartitionState state, Set<Integer> dataLossSuspects) {
     if (state.isr().stream().noneMatch(dataLossSuspects::contains)) {
       return state;
     }
@@ -116,7 +117,7 @@ record PartitionLeaderElection(
    *
    * @param dataLossSuspects the replicas that may have lost records
    */
-  List<Integer> eligibleLeaderReplicas(
+  public List<Integer> eligibleLeaderReplicas(
       PartitionState before, PartitionState next, int minIsr, Set<Integer> dataLossSuspects) {
     return next.recovering() || next.isr().size() >= Math.min(minIsr, replicas.size())
         ? List.of()
@@ -127,7 +128,7 @@ record PartitionLeaderElection(
   }
 
   /** Makes the preferred replica the leader if it is in the ISR, online and not shutting down. */
-  PartitionState electPreferred(PartitionState state) {
+  public PartitionState electPreferred(PartitionState state) {
     int preferred = replicas.get(0);
     return state.isr().contains(preferred)
             && online.test(preferred)

@@ -5,15 +5,14 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
-import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,60 +57,14 @@ final class ReassignmentManager {
       return new ReassignmentError(
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The partition does not exist.");
     }
-    ReplicaAssignment latest = latestAssignment(partition);
-    if (target == null) {
-      return latest.isBeingReassigned()
-          ? checkKeepsIsrMember(partition, originalReplicas(latest))
-          : new ReassignmentError(
-              ErrorCode.NO_REASSIGNMENT_IN_PROGRESS, "No partition reassignment is in progress.");
-    }
-    if (target.isEmpty()) {
-      return invalidAssignment("Empty replica list specified in partition reassignment.");
-    }
-    if (new HashSet<>(target).size() != target.size()) {
-      return invalidAssignment(
-          "Duplicate replica ids in partition reassignment replica list: " + target);
-    }
-    if (target.stream().anyMatch(id -> id < 0)) {
-      return invalidAssignment("Invalid broker id in replica list: " + target);
-    }
-    List<Integer> added =
-        target.stream().filter(id -> !originalReplicas(latest).contains(id)).toList();
-    if (!context.liveBrokers.keySet().containsAll(added)) {
-      return invalidAssignment(
-          "Replica assignment has brokers that are not alive. Replica list: "
-              + added
-              + ", live broker list: "
-              + context.liveBrokers.keySet());
-    }
-    List<Integer> kept = new ArrayList<>(target);
-    kept.addAll(originalReplicas(latest));
-    return checkKeepsIsrMember(partition, kept);
-  }
-
-  /**
-   * Rejects a reassignment request that would delete every ISR member. This can happen when the
-   * request replaces or cancels an ongoing reassignment, because the replicas added by that
-   * reassignment are deleted. Apache Kafka has no such check.
-   */
-  private static @Nullable ReassignmentError checkKeepsIsrMember(
-      ControllerPartitionState partition, List<Integer> kept) {
-    // Also check the ISR of a partition state write that is still in flight, because it may reach
-    // ZooKeeper before the new assignment does.
-    for (PartitionState state : Arrays.asList(partition.state, partition.pendingState)) {
-      if (state != null
-          && !state.isr().isEmpty()
-          && state.isr().stream().noneMatch(kept::contains)) {
-        return invalidAssignment(
-            "Unable to revert partition assignment because it would delete all replicas in sync: "
-                + state.isr());
-      }
-    }
-    return null;
-  }
-
-  private static ReassignmentError invalidAssignment(String message) {
-    return new ReassignmentError(ErrorCode.INVALID_REPLICA_ASSIGNMENT, message);
+    // A partition state write that is still in flight may reach ZooKeeper before the assignment.
+    List<List<Integer>> isrs =
+        Stream.of(partition.state, partition.pendingState)
+            .filter(Objects::nonNull)
+            .map(PartitionState::isr)
+            .toList();
+    return ReassignmentRules.validate(
+        latestAssignment(partition), target, isrs, context.liveBrokers.keySet());
   }
 
   /**
@@ -141,16 +94,10 @@ final class ReassignmentManager {
       return;
     }
     partition.reassignmentTooLarge = false;
-    List<Integer> originalReplicas = originalReplicas(latestAssignment(partition));
-    List<Integer> targetReplicas = target == null ? originalReplicas : target;
-    Set<Integer> all = new LinkedHashSet<>(targetReplicas);
-    all.addAll(originalReplicas);
+    ReplicaAssignment latest = latestAssignment(partition);
     topic.pendingAssignments.put(
         topicPartition.partition(),
-        new ReplicaAssignment(
-            List.copyOf(all),
-            all.stream().filter(id -> !originalReplicas.contains(id)).toList(),
-            all.stream().filter(id -> !targetReplicas.contains(id)).toList()));
+        latest.reassignedTo(target == null ? latest.originalReplicas() : target));
     topicWriter.write(topic, output);
   }
 
@@ -341,13 +288,6 @@ final class ReassignmentManager {
   /** Returns the partition's replica count before any ongoing reassignment. */
   int replicaCount(TopicPartition topicPartition) {
     ControllerPartitionState partition = context.find(topicPartition);
-    return partition == null ? 0 : originalReplicas(latestAssignment(partition)).size();
-  }
-
-  /** Returns the replicas without those that an ongoing reassignment is adding. */
-  private static List<Integer> originalReplicas(ReplicaAssignment assignment) {
-    List<Integer> originalReplicas = new ArrayList<>(assignment.replicas());
-    originalReplicas.removeAll(assignment.adding());
-    return originalReplicas;
+    return partition == null ? 0 : latestAssignment(partition).originalReplicas().size();
   }
 }

@@ -11,7 +11,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.ReassignmentError;
 import io.castellan.server.kafka.handler.RequestPartitionDeduplicator;
-import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 public final class AlterPartitionReassignmentsHandler
     implements KafkaApiHandler<
         AlterPartitionReassignments.Request, AlterPartitionReassignments.Response> {
-  private final ControllerClient controllerClient;
+  private final ControllerAccess access;
 
-  public AlterPartitionReassignmentsHandler(ControllerClient controllerClient) {
-    this.controllerClient = controllerClient;
+  public AlterPartitionReassignmentsHandler(ControllerAccess access) {
+    this.access = access;
   }
 
   @Override
@@ -53,7 +53,7 @@ public final class AlterPartitionReassignmentsHandler
             ReassignableTopic::partitions,
             ReassignablePartition::partitionIndex,
             ReassignableTopic::new);
-    controllerClient.withController(
+    access.withController(
         controller -> {
           if (controller == null) {
             responder.send(notController());
@@ -98,10 +98,7 @@ public final class AlterPartitionReassignmentsHandler
       ReassignableTopic topic,
       List<TopicPartition> started) {
     // The AMQP server places the replicas of its topics itself.
-    boolean denied =
-        LogCluster.isPrivate(topic.name())
-            && (context.isBarredFrom(topic.name())
-                || !context.clientId().equals(RequestContext.LOG_CLUSTER_CLIENT_ID));
+    boolean denied = LogCluster.isPrivate(topic.name()) && !context.ownsTopic(topic.name());
     List<ReassignablePartitionResponse> partitions = new ArrayList<>();
     for (ReassignablePartition partition : topic.partitions()) {
       TopicPartition topicPartition = new TopicPartition(topic.name(), partition.partitionIndex());

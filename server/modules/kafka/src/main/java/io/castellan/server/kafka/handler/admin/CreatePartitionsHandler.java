@@ -136,7 +136,7 @@ public final class CreatePartitionsHandler
       case INVALID_PARTITIONS ->
           "The partitions of topic '" + topic + "' were changed concurrently.";
       case POLICY_VIOLATION -> KafkaAdminApiError.of(error).message();
-      default -> "Failed to write the new partitions to ZooKeeper. Retry the request.";
+      default -> "Failed to store the new partitions. Retry the request.";
     };
   }
 }

@@ -132,7 +132,8 @@ public final class CreateTopicsHandler
           ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
     }
     if (topic.name().equals(TopicNames.CLUSTER_METADATA)
-        || LogCluster.isPrivate(topic.name())
+        || (LogCluster.isPrivate(topic.name())
+            && !(config.kraft() != null && context.ownsTopic(topic.name())))
         || !(context.authorizeClusterWithoutLogging(KafkaAclOperation.CREATE)
             || context.authorizeTopic(KafkaAclOperation.CREATE, topic.name()))) {
       return new KafkaAdminApiError(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "Authorization failed.");

@@ -140,7 +140,12 @@ public final class DescribeLogDirsHandler
       return errorResult(directory);
     }
     return new Result(
-        ErrorCode.NONE.code(), directory.toString(), topicResults, total, usable, false);
+        ErrorCode.NONE.code(),
+        directory.toString(),
+        topicResults,
+        total,
+        usable,
+        directories.cordoned().contains(directory));
   }
 
   private static void add(

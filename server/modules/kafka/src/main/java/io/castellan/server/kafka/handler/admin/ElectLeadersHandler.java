@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.message.ElectLeaders.Response.PartitionResult
 import io.castellan.kafka.protocol.message.ElectLeaders.Response.ReplicaElectionResult;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
-import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -27,10 +27,10 @@ public final class ElectLeadersHandler
     implements KafkaApiHandler<ElectLeaders.Request, ElectLeaders.Response> {
   private static final ElectionType[] TYPES = {ElectionType.PREFERRED, ElectionType.UNCLEAN};
 
-  private final ControllerClient controllerClient;
+  private final ControllerAccess access;
 
-  public ElectLeadersHandler(ControllerClient controllerClient) {
-    this.controllerClient = controllerClient;
+  public ElectLeadersHandler(ControllerAccess access) {
+    this.access = access;
   }
 
   @Override
@@ -49,7 +49,7 @@ public final class ElectLeadersHandler
     }
     ElectionType type = TYPES[request.electionType()];
     List<TopicPartition> requested = requestedPartitions(request);
-    controllerClient.withController(
+    access.withController(
         controller -> {
           if (controller == null) {
             Map<TopicPartition, ErrorCode> errors = new LinkedHashMap<>();

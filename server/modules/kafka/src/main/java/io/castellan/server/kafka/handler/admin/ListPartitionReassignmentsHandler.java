@@ -5,7 +5,7 @@ import io.castellan.kafka.protocol.message.ListPartitionReassignments;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingPartitionReassignment;
 import io.castellan.kafka.protocol.message.ListPartitionReassignments.Response.OngoingTopicReassignment;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
 public final class ListPartitionReassignmentsHandler
     implements KafkaApiHandler<
         ListPartitionReassignments.Request, ListPartitionReassignments.Response> {
-  private final ControllerClient controllerClient;
+  private final ControllerAccess access;
 
-  public ListPartitionReassignmentsHandler(ControllerClient controllerClient) {
-    this.controllerClient = controllerClient;
+  public ListPartitionReassignmentsHandler(ControllerAccess access) {
+    this.access = access;
   }
 
   @Override
@@ -39,7 +39,7 @@ public final class ListPartitionReassignmentsHandler
           errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, "Cluster authorization failed."));
       return;
     }
-    controllerClient.withController(
+    access.withController(
         controller ->
             responder.send(
                 controller == null

@@ -30,10 +30,8 @@ import java.util.TreeMap;
  */
 public final class UpdateFeaturesHandler
     implements KafkaApiHandler<UpdateFeatures.Request, UpdateFeatures.Response> {
-  private static final int FIRST_WITH_UPGRADE_TYPE = 1;
+
   private static final int FIRST_ALL_OR_NONE = 2;
-  private static final int UPGRADE = 1;
-  private static final int DOWNGRADE = 2;
 
   private final MetadataCache metadataCache;
   private final FeatureStore featureStore;
@@ -81,7 +79,8 @@ public final class UpdateFeaturesHandler
     List<UpdatableFeatureResult> results = new ArrayList<>();
     KafkaAdminApiError firstError = null;
     for (FeatureUpdateKey update : request.featureUpdates()) {
-      KafkaAdminApiError outcome = apply(toFeatureUpdate(update, version), after, brokers);
+      KafkaAdminApiError outcome =
+          apply(FinalizedFeatureUpdate.of(update, version), after, brokers);
       results.add(
           new UpdatableFeatureResult(update.feature(), outcome.code().code(), outcome.message()));
       if (outcome.code() != ErrorCode.NONE && firstError == null) {
@@ -107,14 +106,6 @@ public final class UpdateFeaturesHandler
                               + " request.",
                       error == ErrorCode.NONE ? results : List.of())));
     }
-  }
-
-  private static FinalizedFeatureUpdate toFeatureUpdate(FeatureUpdateKey update, int version) {
-    int direction =
-        version >= FIRST_WITH_UPGRADE_TYPE
-            ? update.upgradeType()
-            : update.allowDowngrade() ? DOWNGRADE : UPGRADE;
-    return new FinalizedFeatureUpdate(update.feature(), update.maxVersionLevel(), direction);
   }
 
   private static KafkaAdminApiError apply(

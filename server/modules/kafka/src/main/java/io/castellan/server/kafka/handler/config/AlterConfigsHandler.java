@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles AlterConfigs: replaces a resource's whole config, so that omitted keys revert to their
@@ -42,7 +43,7 @@ public final class AlterConfigsHandler
       ConfigStore configStore,
       UnsupportedTopics unsupported,
       BrokerConfig config,
-      ListenerConfigValidator listenerValidator) {
+      @Nullable ListenerConfigValidator listenerValidator) {
     this.processor =
         new AlterConfigsProcessor(
             metadataCache, configStore, unsupported, config, listenerValidator);

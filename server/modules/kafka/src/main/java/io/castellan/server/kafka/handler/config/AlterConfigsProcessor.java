@@ -1,10 +1,14 @@
 package io.castellan.server.kafka.handler.config;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.CleanerSettings;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
+import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
@@ -21,6 +25,7 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.net.BlockingTaskThreadPools;
+import io.netty.buffer.ByteBufUtil;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -32,6 +37,7 @@ import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Alters the config of a topic, a group, this broker or the cluster-wide broker default, for both
@@ -45,20 +51,20 @@ final class AlterConfigsProcessor {
   private final BrokerConfig config;
   private final EntityConfigAlterer entityAlterer;
   private final DynamicConfigPasswordCipher passwords;
-  private final ListenerConfigValidator listenerValidator;
+  private final @Nullable ListenerConfigValidator listenerValidator;
 
   AlterConfigsProcessor(
       MetadataCache metadataCache,
       ConfigStore configStore,
       UnsupportedTopics unsupported,
       BrokerConfig config,
-      ListenerConfigValidator listenerValidator) {
+      @Nullable ListenerConfigValidator listenerValidator) {
     this.entityAlterer = new EntityConfigAlterer(metadataCache, configStore, config);
     this.metadataCache = metadataCache;
     this.configStore = configStore;
     this.unsupported = unsupported;
     this.config = config;
-    this.passwords = DynamicConfigPasswordCipher.of(config.settings());
+    this.passwords = DynamicConfigPasswordCipher.of(config);
     this.listenerValidator = listenerValidator;
   }
 
@@ -126,6 +132,13 @@ final class AlterConfigsProcessor {
     }
     Map<String, String> after = change.apply(TopicConfigValidator.mutableCopy(before));
     target.validator.check(before, after);
+    if (config.kraft() != null
+        && after.values().stream()
+            .anyMatch(value -> ByteBufUtil.utf8Bytes(value) > Short.MAX_VALUE)) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_CONFIG,
+          "The configuration value cannot be added because it exceeds the maximum value size of 32767 bytes.");
+    }
     return target.format == StorageFormat.ENCRYPTED ? encrypt(after, stored) : after;
   }
 
@@ -152,6 +165,9 @@ final class AlterConfigsProcessor {
           StorageFormat.PLAIN);
     }
     if (type == ConfigResourceTypes.BROKER) {
+      if (listenerValidator == null) {
+        return controllerTarget(name);
+      }
       ConfigResourceTypes.checkBroker(name, metadataCache.brokerId());
       String broker = name.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : name;
       return new Target(
@@ -160,6 +176,33 @@ final class AlterConfigsProcessor {
           StorageFormat.ENCRYPTED);
     }
     throw ConfigResourceTypes.unsupported(type);
+  }
+
+  /** On a KRaft controller: the broker that forwarded the request has validated the values. */
+  private Target controllerTarget(String name) throws InvalidAdminRequestException {
+    if (!name.matches("\\d{0,10}")) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REQUEST, "Unable to parse broker name as a base 10 number.");
+    }
+    return new Target(
+        "brokers/" + (name.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : name),
+        (before, after) -> {
+          String minIsr = after.get("min.insync.replicas");
+          boolean hasElr =
+              metadataCache
+                  .image()
+                  .features()
+                  .levels()
+                  .containsKey(Feature.ELIGIBLE_LEADER_REPLICAS_VERSION.featureName());
+          if (hasElr && name.isEmpty() == (minIsr == null)) {
+            throw new InvalidAdminRequestException(
+                ErrorCode.INVALID_CONFIG,
+                name.isEmpty()
+                    ? "Cluster-level min.insync.replicas cannot be removed while ELR is enabled."
+                    : "Broker-level min.insync.replicas cannot be altered while ELR is enabled.");
+          }
+        },
+        StorageFormat.PLAIN);
   }
 
   private BrokerConfigLayers layers() {
@@ -224,6 +267,9 @@ final class AlterConfigsProcessor {
       }
       DynamicConfigUpdateValidator.check(previous, updated);
       CleanerSettings.checkChange(current.effective(), updated);
+      if (config.kraft() != null) {
+        var unused = KraftSettings.Session.of(updated);
+      }
       Set<String> modifiedKeys = new HashSet<>(before.keySet());
       modifiedKeys.removeAll(after.keySet());
       modifiedKeys.addAll(names);
@@ -244,7 +290,8 @@ final class AlterConfigsProcessor {
   private void checkListeners(
       Settings file, Map<String, String> before, Map<String, String> after) {
     try {
-      listenerValidator.check(DynamicListenerConfig.validateChange(file, before, after));
+      requireNonNull(listenerValidator)
+          .check(DynamicListenerConfig.validateChange(file, before, after));
     } catch (ConfigException e) {
       boolean onlyDeletes =
           after.size() < before.size() && before.entrySet().containsAll(after.entrySet());
@@ -256,7 +303,7 @@ final class AlterConfigsProcessor {
 
   private boolean isUsable(Settings file, Map<String, String> brokerConfig) {
     try {
-      listenerValidator.check(DynamicListenerConfig.of(file, brokerConfig));
+      requireNonNull(listenerValidator).check(DynamicListenerConfig.of(file, brokerConfig));
       return true;
     } catch (ConfigException e) {
       return false;

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles IncrementalAlterConfigs: sets, deletes, appends to or subtracts from individual configs
@@ -47,7 +48,7 @@ public final class IncrementalAlterConfigsHandler
       ConfigStore configStore,
       UnsupportedTopics unsupported,
       BrokerConfig config,
-      ListenerConfigValidator listenerValidator) {
+      @Nullable ListenerConfigValidator listenerValidator) {
     this.processor =
         new AlterConfigsProcessor(
             metadataCache, configStore, unsupported, config, listenerValidator);

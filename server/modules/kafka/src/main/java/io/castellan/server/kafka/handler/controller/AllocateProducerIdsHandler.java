@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
-import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -17,10 +17,10 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
  */
 public final class AllocateProducerIdsHandler
     implements KafkaApiHandler<AllocateProducerIds.Request, AllocateProducerIds.Response> {
-  private final ControllerClient controllerClient;
+  private final ControllerAccess access;
 
-  public AllocateProducerIdsHandler(ControllerClient controllerClient) {
-    this.controllerClient = controllerClient;
+  public AllocateProducerIdsHandler(ControllerAccess access) {
+    this.access = access;
   }
 
   @Override
@@ -32,7 +32,7 @@ public final class AllocateProducerIdsHandler
       responder.send(errorResponse(ErrorCode.CLUSTER_AUTHORIZATION_FAILED));
       return;
     }
-    controllerClient.withController(
+    access.withController(
         controller -> {
           if (controller == null) {
             responder.send(errorResponse(ErrorCode.NOT_CONTROLLER));

@@ -13,7 +13,7 @@ import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
-import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.ControllerAccess;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -42,11 +42,11 @@ public final class AlterPartitionHandler
   private static final int FIRST_WITH_EPOCHS = 3;
 
   private final MetadataCache metadataCache;
-  private final ControllerClient controllerClient;
+  private final ControllerAccess access;
 
-  public AlterPartitionHandler(MetadataCache metadataCache, ControllerClient controllerClient) {
+  public AlterPartitionHandler(MetadataCache metadataCache, ControllerAccess access) {
     this.metadataCache = metadataCache;
-    this.controllerClient = controllerClient;
+    this.access = access;
   }
 
   @Override
@@ -58,7 +58,7 @@ public final class AlterPartitionHandler
       responder.send(new Response(0, ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code(), List.of()));
       return;
     }
-    controllerClient.withController(
+    access.withController(
         controller -> {
           if (controller == null) {
             responder.send(new Response(0, ErrorCode.NOT_CONTROLLER.code(), List.of()));
@@ -133,7 +133,9 @@ public final class AlterPartitionHandler
     Map<Uuid, String> names = new HashMap<>();
     Set<Uuid> uncached = new HashSet<>();
     for (AlterPartition.Request.TopicData requested : request.topics()) {
-      TopicImage topic = metadataCache.image().topic(requested.topicId());
+      // A KRaft controller may already have given the name to a topic that is not committed yet.
+      TopicImage topic =
+          metadataCache.image().isKraft() ? null : metadataCache.image().topic(requested.topicId());
       if (topic == null) {
         uncached.add(requested.topicId());
       } else {

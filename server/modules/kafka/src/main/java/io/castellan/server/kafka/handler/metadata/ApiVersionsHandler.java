@@ -3,6 +3,7 @@ package io.castellan.server.kafka.handler.metadata;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
+import io.castellan.server.kafka.metadata.FeatureRange;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.network.ClientSoftwareInfo;
 import io.castellan.server.kafka.network.KafkaApiHandler;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles ApiVersions: lists the registered APIs and their versions.
@@ -32,6 +34,7 @@ public final class ApiVersionsHandler
   private final int brokerId;
   private final String clusterId;
   private final Supplier<FinalizedFeatures> features;
+  private final @Nullable Map<String, FeatureRange> kraftFeatures;
 
   /**
    * Creates the handler.
@@ -44,6 +47,19 @@ public final class ApiVersionsHandler
       int brokerId,
       String clusterId,
       Supplier<FinalizedFeatures> features) {
+    this(registry, brokerId, clusterId, features, null);
+  }
+
+  /**
+   * Creates the handler of a node that supports the given features; null stands for ZooKeeper mode.
+   */
+  public ApiVersionsHandler(
+      KafkaApiHandlerRegistry registry,
+      int brokerId,
+      String clusterId,
+      Supplier<FinalizedFeatures> features,
+      @Nullable Map<String, FeatureRange> kraftFeatures) {
+    this.kraftFeatures = kraftFeatures;
     this.features = features;
     this.registry = registry;
     this.brokerId = brokerId;
@@ -90,7 +106,16 @@ public final class ApiVersionsHandler
       RequestContext context, ErrorCode error, List<ApiVersions.Response.ApiVersion> versions) {
     FinalizedFeatures current = features.get();
     List<ApiVersions.Response.SupportedFeatureKey> supported = new ArrayList<>();
-    if (context.version() >= FIRST_WITH_LEVEL_0) {
+    if (kraftFeatures != null) {
+      kraftFeatures.forEach(
+          (name, range) -> {
+            if (range.min() > 0 || context.version() >= FIRST_WITH_LEVEL_0) {
+              supported.add(
+                  new ApiVersions.Response.SupportedFeatureKey(
+                      name, (short) range.min(), (short) range.max()));
+            }
+          });
+    } else if (context.version() >= FIRST_WITH_LEVEL_0) {
       Map<String, Integer> supportedLevels = new TreeMap<>(ClusterFeatures.FIXED_LEVELS);
       supportedLevels.putAll(ClusterFeatures.MAX_LEVELS);
       supportedLevels.forEach(
@@ -101,7 +126,8 @@ public final class ApiVersionsHandler
     List<ApiVersions.Response.FinalizedFeatureKey> finalized = new ArrayList<>();
     // For older ApiVersions requests, omit the features that are always enabled in Castellan. The
     // kafka-features.sh tool of Kafka 2.7 would show them as finalized but unsupported.
-    boolean includeBuiltIn = current.epoch() >= 0 && context.version() >= FIRST_WITH_LEVEL_0;
+    boolean includeBuiltIn =
+        kraftFeatures == null && current.epoch() >= 0 && context.version() >= FIRST_WITH_LEVEL_0;
     Map<String, Integer> finalizedLevels =
         new TreeMap<>(includeBuiltIn ? ClusterFeatures.FIXED_LEVELS : Map.of());
     finalizedLevels.putAll(current.levels());

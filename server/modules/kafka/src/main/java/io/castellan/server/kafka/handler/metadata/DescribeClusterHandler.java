@@ -12,13 +12,15 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
  * Handles DescribeCluster: returns the cluster ID, the controller and the brokers (KIP-700).
  *
  * <p>Versions 0 to 2. Version 1 adds the endpoint type, broker or controller (KIP-919). Version 2
- * adds the fenced flag, which is always false.
+ * can list fenced brokers, which only KRaft mode has.
  */
 public final class DescribeClusterHandler
     implements KafkaApiHandler<DescribeCluster.Request, DescribeCluster.Response> {
@@ -53,11 +55,20 @@ public final class DescribeClusterHandler
     }
     ClusterImage current = image.get();
     List<Broker> brokers = new ArrayList<>(current.brokers().size());
-    for (BrokerImage broker : current.brokers().values()) {
+    Map<Integer, BrokerImage> listed = new TreeMap<>(current.brokers());
+    if (request.includeFencedBrokers()) {
+      listed.putAll(current.inactiveBrokers().fenced());
+    }
+    for (BrokerImage broker : listed.values()) {
       BrokerEndpoint endpoint = broker.endpoint(context.listenerName());
       if (endpoint != null) {
         brokers.add(
-            new Broker(broker.id(), endpoint.host(), endpoint.port(), broker.rack(), false));
+            new Broker(
+                broker.id(),
+                endpoint.host(),
+                endpoint.port(),
+                broker.rack(),
+                current.broker(broker.id()) == null));
       }
     }
     responder.send(

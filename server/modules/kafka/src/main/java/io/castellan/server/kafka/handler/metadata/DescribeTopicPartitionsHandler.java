@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
  * of partitions (KIP-966). Admin clients from Kafka 3.8 on use it to describe topics by name.
  *
  * <p>Version 0. An empty topic list means all topics. The cursor names the first partition of a
- * page and must belong to a requested topic. Eligible leader replicas exist only in KRaft, so their
- * lists are always empty. They are not null, because Kafka 3.9 admin clients fail on null.
+ * page and must belong to a requested topic. In ZooKeeper mode the lists of eligible leader
+ * replicas are always empty. They are not null, because Kafka 3.9 admin clients fail on null.
  */
 public final class DescribeTopicPartitionsHandler implements KafkaApiHandler<Request, Response> {
   private final Supplier<ClusterImage> image;
@@ -174,10 +174,8 @@ public final class DescribeTopicPartitionsHandler implements KafkaApiHandler<Req
           partition.leaderEpoch(),
           partition.replicas(),
           partition.isr(),
-          // Send an empty list of eligible leader replicas. The schema allows null, but the Java
-          // client fails on it.
-          List.of(),
-          List.of(),
+          partition.details().eligible(),
+          partition.details().lastKnownEligible(),
           view.offlineReplicas(partition));
     }
   }

@@ -68,9 +68,9 @@ public final class CreateAclsHandler
         }
         KafkaAclEntry entry = toAclEntry(creations.get(i));
         ResourcePattern pattern = toResourcePattern(creations.get(i));
-        String refusal = store.refusal(pattern, entry);
+        AclStore.Refusal refusal = store.refusal(pattern, entry);
         if (refusal != null) {
-          throw new InvalidAdminRequestException(ErrorCode.INVALID_REQUEST, refusal);
+          throw new InvalidAdminRequestException(refusal.code(), refusal.message());
         }
         Addition addition =
             additions.computeIfAbsent(

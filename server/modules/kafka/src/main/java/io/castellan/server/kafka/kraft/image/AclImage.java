@@ -1,7 +1,10 @@
 package io.castellan.server.kafka.kraft.image;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.AccessControlEntryRecord;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.metadata.ShardedImmutableMap;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
@@ -14,17 +17,36 @@ import org.jspecify.annotations.Nullable;
 /** The ACLs of a {@link MetadataImage}, each with the ID by which it is removed. Thread-safe. */
 public final class AclImage {
   static final AclImage EMPTY =
-      new AclImage(ShardedImmutableMap.empty(), ShardedImmutableMap.empty());
+      new AclImage(ShardedImmutableMap.empty(), ShardedImmutableMap.empty(), 0);
+
+  /** An entry's ID, its objects, and its places in the maps here and in the authorizer. */
+  private static final int ENTRY_BYTES = 400;
 
   private final ShardedImmutableMap<ResourcePattern, Map<Uuid, KafkaAclEntry>> byPattern;
   private final ShardedImmutableMap<Uuid, ResourcePattern> patternsById;
+  private final long bytes;
   private volatile @Nullable KafkaAclSnapshot snapshot;
 
   private AclImage(
       ShardedImmutableMap<ResourcePattern, Map<Uuid, KafkaAclEntry>> byPattern,
-      ShardedImmutableMap<Uuid, ResourcePattern> patternsById) {
+      ShardedImmutableMap<Uuid, ResourcePattern> patternsById,
+      long bytes) {
+    this.bytes = bytes;
     this.byPattern = byPattern;
     this.patternsById = patternsById;
+  }
+
+  /** Estimates the heap that an ACL takes. */
+  public static long sizeOf(ResourcePattern pattern, KafkaAclEntry entry) {
+    return ENTRY_BYTES
+        + HeapSize.ofString(pattern.name())
+        + HeapSize.ofString(entry.principal())
+        + HeapSize.ofString(entry.host());
+  }
+
+  /** Estimates the heap that all ACLs take. */
+  public long sizeInBytes() {
+    return bytes;
   }
 
   public Map<ResourcePattern, Map<Uuid, KafkaAclEntry>> byPattern() {
@@ -51,21 +73,26 @@ public final class AclImage {
     private final ShardedImmutableMap.Editor<Uuid, ResourcePattern> patternsById;
     private final Map<ResourcePattern, Map<Uuid, KafkaAclEntry>> edited = new HashMap<>();
 
+    private long bytes;
+
     Editor(AclImage base) {
+      this.bytes = base.bytes;
       this.base = base;
       this.patternsById = base.patternsById.edit();
     }
 
     void add(AccessControlEntryRecord record) {
       ResourcePattern pattern = AclRecords.pattern(record);
-      entries(pattern).put(record.id(), AclRecords.entry(record));
+      KafkaAclEntry entry = AclRecords.entry(record);
+      entries(pattern).put(record.id(), entry);
+      bytes += sizeOf(pattern, entry);
       patternsById.put(record.id(), pattern);
     }
 
     void remove(Uuid id) {
       ResourcePattern pattern = patternsById.get(id);
       if (pattern != null) {
-        entries(pattern).remove(id);
+        bytes -= sizeOf(pattern, requireNonNull(entries(pattern).remove(id)));
         patternsById.remove(id);
       }
     }
@@ -89,7 +116,7 @@ public final class AclImage {
               byPattern.put(pattern, Map.copyOf(entries));
             }
           });
-      return new AclImage(byPattern.build(), patternsById.build());
+      return new AclImage(byPattern.build(), patternsById.build(), bytes);
     }
   }
 }

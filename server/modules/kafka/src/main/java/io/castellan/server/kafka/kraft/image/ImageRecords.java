@@ -13,7 +13,6 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.ReplicaDetails;
 import io.castellan.server.kafka.metadata.TopicImage;
 import java.util.ArrayList;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -24,7 +23,7 @@ public final class ImageRecords {
   private ImageRecords() {}
 
   /** Returns the records. They are made as they are read, one topic at a time. */
-  public static Iterator<MetadataRecord> of(MetadataImage image) {
+  public static Stream<MetadataRecord> of(MetadataImage image) {
     MetadataVersion version = image.version();
     List<Stream<MetadataRecord>> parts =
         List.of(
@@ -52,7 +51,7 @@ public final class ImageRecords {
                                         acl.getKey(), acls.getKey(), acl.getValue()))),
             image.tokens().values().stream().map(TokenRecords::record));
     // Unlike flatMap, concat does not buffer a whole part when it is iterated.
-    return parts.stream().reduce(Stream::concat).orElseThrow().iterator();
+    return parts.stream().reduce(Stream::concat).orElseThrow();
   }
 
   private static Stream<MetadataRecord> features(MetadataImage image) {

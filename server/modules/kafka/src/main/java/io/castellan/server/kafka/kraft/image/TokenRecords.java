@@ -2,11 +2,24 @@ package io.castellan.server.kafka.kraft.image;
 
 import io.castellan.kafka.protocol.metadata.DelegationTokenRecord;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.heap.HeapSize;
 import io.castellan.server.kafka.security.DelegationToken;
+import java.util.stream.Stream;
 
 /** Converts between delegation tokens and their records. */
 public final class TokenRecords {
+  /** A token's objects and its cached credentials. */
+  private static final int TOKEN_BYTES = 1000;
+
   private TokenRecords() {}
+
+  /** Estimates the heap that a token takes. */
+  public static long sizeOf(DelegationToken token) {
+    return TOKEN_BYTES
+        + Stream.concat(Stream.of(token.owner(), token.requester()), token.renewers().stream())
+            .mapToLong(principal -> 2 * HeapSize.ofString(principal.toString()))
+            .sum();
+  }
 
   public static DelegationTokenRecord record(DelegationToken token) {
     return new DelegationTokenRecord(

@@ -44,6 +44,7 @@ public final class LogDirectory implements AutoCloseable {
 
   private final Path path;
   private final DirectoryLock lock;
+  private final boolean processCrashed;
   private final boolean hadCleanShutdown;
   private final boolean hostCrashed;
   private final OffsetCheckpoints checkpoints;
@@ -87,6 +88,7 @@ public final class LogDirectory implements AutoCloseable {
                     && HostCrashDetector.isBootIdUnavailable()
                     && !HostCrashDetector.exists(path)));
     this.possibleDataLoss = hostCrashed || CleanShutdownFile.hasDataLossFlag(path);
+    this.processCrashed = !hadCleanShutdown && !possibleDataLoss && HostCrashDetector.exists(path);
     if (possibleDataLoss) {
       LOG.warn(
           "Log directory may have lost unflushed records: the host crashed, or the disk failed or"
@@ -169,6 +171,11 @@ public final class LogDirectory implements AutoCloseable {
   /** Returns true if the previous process shut down cleanly. */
   public boolean hadCleanShutdown() {
     return hadCleanShutdown;
+  }
+
+  /** Returns true if the last process is known to have died while its host kept running. */
+  public boolean hadProcessCrash() {
+    return processCrashed;
   }
 
   /**

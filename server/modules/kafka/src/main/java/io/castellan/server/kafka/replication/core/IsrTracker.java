@@ -59,6 +59,34 @@ public final class IsrTracker {
     pendingChange = null;
   }
 
+  /**
+   * Takes the replicas of a state within the leader epoch, and its ISR if that is newer. A pending
+   * change is based on an older partition epoch then, so it can no longer be committed.
+   */
+  public void amend(
+      List<Integer> replicas,
+      List<Integer> newIsr,
+      int newPartitionEpoch,
+      long leaderEndOffset,
+      long nowMs) {
+    boolean isNewer = newPartitionEpoch > partitionEpoch;
+    followers.keySet().retainAll(replicas);
+    for (int replica : replicas) {
+      boolean hasLeft = isNewer && isr.contains(replica) && !newIsr.contains(replica);
+      if (replica != localBrokerId && (hasLeft || !followers.containsKey(replica))) {
+        // A follower that the controller has removed must not hold back the high watermark.
+        followers
+            .computeIfAbsent(replica, FollowerReplicaState::new)
+            .resetForLeaderEpoch(false, newIsr.contains(replica), leaderEndOffset, nowMs);
+      }
+    }
+    if (isNewer) {
+      isr = List.copyOf(newIsr);
+      partitionEpoch = newPartitionEpoch;
+      pendingChange = null;
+    }
+  }
+
   /** Gives up leadership and clears all follower state. */
   public void resign() {
     leaderState = null;

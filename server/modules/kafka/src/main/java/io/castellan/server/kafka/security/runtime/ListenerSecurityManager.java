@@ -77,7 +77,7 @@ public final class ListenerSecurityManager implements AutoCloseable {
       BrokerConfig config, ListenerSecurityFactory securityFactory, Codecs codecs)
       throws IOException {
     this.staticConfig = config.settings();
-    this.passwords = DynamicConfigPasswordCipher.of(staticConfig);
+    this.passwords = DynamicConfigPasswordCipher.of(config);
     this.securityFactory = securityFactory;
     this.codecs = codecs;
     this.settings = config.listeners();

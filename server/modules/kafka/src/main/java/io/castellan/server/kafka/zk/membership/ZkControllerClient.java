@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.message.AllocateProducerIds;
 import io.castellan.server.kafka.controller.ActiveController;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.membership.AlterPartitionManager;
+import io.castellan.server.kafka.membership.BrokerClientSender;
 import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.partition.IsrChangeSubmitter;
@@ -113,7 +114,8 @@ public final class ZkControllerClient implements ControllerClient {
   @Override
   public IsrChangeSubmitter isrChangeSubmitter() {
     return membershipConfig.interBrokerVersion().isAtLeast(FIRST_WITH_ALTER_PARTITION)
-        ? new AlterPartitionManager(this, this::brokerId, controllerConnection::client, lane)
+        ? new AlterPartitionManager(
+            this, this::brokerId, new BrokerClientSender(controllerConnection::client, lane), lane)
         : store.isrChangeSubmitter();
   }
 

@@ -423,13 +423,16 @@ public final class ZkAclStore implements AclStore {
   }
 
   @Override
-  public @Nullable String refusal(ResourcePattern pattern, KafkaAclEntry entry) {
+  public @Nullable Refusal refusal(ResourcePattern pattern, KafkaAclEntry entry) {
     if (entry.operation() == KafkaAclOperation.TWO_PHASE_COMMIT) {
-      return "The ACL has an unknown operation or permission type.";
+      return new Refusal(
+          ErrorCode.INVALID_REQUEST, "The ACL has an unknown operation or permission type.");
     }
     return pattern.name().contains("/")
-        ? "The resource name of an ACL cannot contain a slash, because it is stored as the name of a"
-            + " znode. Use a prefixed pattern that ends before the slash."
+        ? new Refusal(
+            ErrorCode.INVALID_REQUEST,
+            "The resource name of an ACL cannot contain a slash, because it is stored as the name of a"
+                + " znode. Use a prefixed pattern that ends before the slash.")
         : null;
   }
 

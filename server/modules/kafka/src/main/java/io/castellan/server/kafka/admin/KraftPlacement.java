@@ -1,0 +1,149 @@
+package io.castellan.server.kafka.admin;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.metadata.BrokerImage;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Which brokers of a KRaft cluster get new replicas. A broker that is down stays registered, so a
+ * topic can be created with its full replication factor during a restart.
+ */
+public final class KraftPlacement {
+  private KraftPlacement() {}
+
+  /** Places replicas on the active brokers, and on the others only if there are too few. */
+  static SortedMap<Integer, List<Integer>> place(
+      ClusterImage image,
+      int firstPartition,
+      int count,
+      int replicationFactor,
+      int startIndex,
+      int replicaShift)
+      throws InvalidAdminRequestException {
+    if (!image.isKraft()) {
+      return ReplicaPlacement.place(
+          image.brokers().values(),
+          firstPartition,
+          count,
+          replicationFactor,
+          startIndex,
+          replicaShift);
+    }
+    List<BrokerImage> active = new ArrayList<>();
+    List<Integer> spare = new ArrayList<>();
+    for (int id : registered(image)) {
+      if (image.inactiveBrokers().cordoned().contains(id)) {
+        continue;
+      }
+      if (isActive(image, id)) {
+        active.add(requireNonNull(image.broker(id)));
+      } else {
+        spare.add(id);
+      }
+    }
+    if (count <= 0) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_PARTITIONS,
+          "Number of partitions was set to an invalid non-positive value.");
+    }
+    if (replicationFactor <= 0) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REPLICATION_FACTOR,
+          "Replication factor must be larger than 0, or -1 to use the default value.");
+    }
+    int usable = active.size() + spare.size();
+    if (active.isEmpty() || replicationFactor > usable) {
+      throw new InvalidAdminRequestException(
+          ErrorCode.INVALID_REPLICATION_FACTOR,
+          "Unable to replicate the partition "
+              + replicationFactor
+              + " time(s): "
+              + (active.isEmpty()
+                  ? "All brokers are currently fenced, or have all their log directories cordoned."
+                  : "The target replication factor of "
+                      + replicationFactor
+                      + " cannot be reached because only "
+                      + usable
+                      + " broker(s) are registered or some brokers have all their log directories cordoned."));
+    }
+    SortedMap<Integer, List<Integer>> placed =
+        ReplicaPlacement.place(
+            active,
+            firstPartition,
+            count,
+            Math.min(replicationFactor, active.size()),
+            startIndex,
+            replicaShift);
+    placed.forEach(
+        (partition, replicas) -> {
+          for (int i = 0; replicas.size() < replicationFactor; i++) {
+            replicas.add(spare.get((partition + i) % spare.size()));
+          }
+        });
+    return placed;
+  }
+
+  /** Checks the brokers that a client chose for new partitions. */
+  static void check(ClusterImage image, Map<Integer, List<Integer>> assignments)
+      throws InvalidAdminRequestException {
+    for (Map.Entry<Integer, List<Integer>> partition : assignments.entrySet()) {
+      String problem = problem(image, partition.getValue(), List.of());
+      if (problem == null && partition.getValue().stream().noneMatch(id -> isActive(image, id))) {
+        problem =
+            "All brokers specified in the manual partition assignment for partition "
+                + partition.getKey()
+                + " are fenced or in controlled shutdown.";
+      }
+      if (problem != null) {
+        throw new InvalidAdminRequestException(ErrorCode.INVALID_REPLICA_ASSIGNMENT, problem);
+      }
+    }
+  }
+
+  /**
+   * Returns why a partition cannot have these replicas, in Apache Kafka's words, or null if it can.
+   *
+   * @param current the replicas that it has already
+   */
+  public static @Nullable String problem(
+      ClusterImage image, List<Integer> replicas, List<Integer> current) {
+    if (replicas.isEmpty()) {
+      return "The manual partition assignment includes an empty replica list.";
+    }
+    Set<Integer> seen = new HashSet<>();
+    for (int id : replicas) {
+      if (image.broker(id) == null && !image.inactiveBrokers().fenced().containsKey(id)) {
+        return "The manual partition assignment includes broker "
+            + id
+            + ", but no such broker is registered.";
+      } else if (image.inactiveBrokers().cordoned().contains(id) && !current.contains(id)) {
+        return "The manual partition assignment includes broker "
+            + id
+            + ", but all its log directories are cordoned.";
+      } else if (!seen.add(id)) {
+        return "The manual partition assignment includes the broker " + id + " more than once.";
+      }
+    }
+    return null;
+  }
+
+  private static Set<Integer> registered(ClusterImage image) {
+    Set<Integer> ids = new TreeSet<>(image.brokers().keySet());
+    ids.addAll(image.inactiveBrokers().fenced().keySet());
+    return ids;
+  }
+
+  private static boolean isActive(ClusterImage image, int id) {
+    return image.broker(id) != null && !image.inactiveBrokers().shuttingDown().contains(id);
+  }
+}

@@ -1,0 +1,328 @@
+package io.castellan.server.kafka.kraft;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.metadata.Feature;
+import io.castellan.kafka.protocol.metadata.MetadataRecord;
+import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KraftSettings;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.format.BootstrapRecords;
+import io.castellan.server.kafka.kraft.broker.KraftBrokerLifecycle;
+import io.castellan.server.kafka.kraft.broker.MetadataSource;
+import io.castellan.server.kafka.kraft.client.ControllerChannel;
+import io.castellan.server.kafka.kraft.client.Controllers;
+import io.castellan.server.kafka.kraft.controller.QuorumController;
+import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.raft.KafkaRaftClient;
+import io.castellan.server.kafka.raft.RaftClient;
+import io.castellan.server.kafka.raft.RaftConfig;
+import io.castellan.server.kafka.raft.core.QuorumConfig;
+import io.castellan.server.kafka.raft.core.ReplicaKey;
+import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
+import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
+import io.castellan.server.net.ChannelSecurityInitializer;
+import io.castellan.server.net.NettyTransport;
+import io.castellan.server.storage.DirectoryLock;
+import java.io.IOException;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A node's part in a KRaft cluster: its replica of the metadata log, and the controller if it has
+ * that role. It has a lane and an event loop of its own, so that clients' load cannot delay the
+ * quorum.
+ */
+public final class KraftNode implements MetadataSource, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(KraftNode.class);
+
+  private static final int LANE_CAPACITY = 1 << 17;
+  private static final int WAIT_WARNING_MS = 10_000;
+  private static final int SHUTDOWN_TIMEOUT_MS = 5_000;
+
+  private final KraftSettings settings;
+  private final Closer resources;
+  private final PartitionReplicationStats stats = new PartitionReplicationStats();
+  private final NettyTransport transport;
+  private final Lane lane;
+  private final RaftClient raft;
+  private final @Nullable QuorumController controller;
+  private final MetadataLoader loader;
+  private final Controllers controllers;
+  private volatile ChannelSecurityInitializer outgoing = ChannelSecurityInitializer.NONE;
+
+  private KraftNode(BrokerConfig config, Closer resources, BiConsumer<Lane, Throwable> onFailure)
+      throws IOException {
+    this.settings = requireNonNull(config.kraft());
+    this.resources = resources;
+    // A broker has locked its log directories already.
+    if (!settings.isBroker()
+        || config.logs().dirs().stream()
+            .noneMatch(dir -> dir.toAbsolutePath().normalize().equals(settings.metadataDir()))) {
+      resources.add(DirectoryLock.acquire(settings.metadataDir(), ".lock"));
+    }
+    MetadataImage local = MetadataLoader.check(settings);
+    List<MetadataRecord> bootstrap =
+        settings.isController() && !local.isInitialized()
+            ? BootstrapRecords.read(settings.metadataDir()).records()
+            : List.of();
+
+    Scope state = resources.add(StateBudget.PROCESS.scope());
+    Codecs codecs = Codecs.interpreted();
+    transport = resources.add(NettyTransport.open("quorum", 1));
+    lane = resources.add(new Lane("quorum", LANE_CAPACITY, Clock.SYSTEM, onFailure));
+    lane.markBlocking();
+    lane.start();
+    BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients =
+        (address, client) ->
+            new BrokerClient(
+                transport.eventLoops().next(),
+                transport.withSecurity(outgoing),
+                codecs,
+                address.host(),
+                address.port(),
+                client);
+    raft = KafkaRaftClient.open(raftConfig(settings), lane, clients);
+    resources.add(this::leaveQuorum);
+    QuorumController role =
+        settings.isController()
+            ? new QuorumController(
+                config, raft, local.with(bootstrap, local.offset()), bootstrap, lane, state, stats)
+            : null;
+    controller = role;
+    loader = new MetadataLoader(settings, raft, role, state);
+    ControllerListenerSecurity security =
+        new ControllerListenerSecurity(
+            settings.listeners(),
+            user ->
+                role == null
+                    ? Map.of()
+                    : role.image().cluster().userConfigs().getOrDefault(user, Map.of()),
+            codecs);
+    outgoing = connecting(security);
+    ControllerServer server =
+        role == null ? null : resources.add(new ControllerServer(config, role, codecs));
+    controllers =
+        new Controllers(
+            settings.nodeId(),
+            raft,
+            clients,
+            server == null ? null : server.registry(),
+            transport.eventLoops().next());
+    if (role != null && server != null) {
+      startController(config, role, server, security);
+    }
+    resources.add(
+        this::leaveQuorum); // Before the listeners close, so that a successor can be elected.
+    raft.start(loader);
+    lane.execute(() -> lane.schedule(WAIT_WARNING_MS, this::warnWhileWaiting));
+  }
+
+  /**
+   * Checks the node's metadata log, and joins the quorum. It does not wait for a leader.
+   *
+   * @param onFailure called when the node cannot go on, and must be stopped
+   */
+  public static KraftNode start(BrokerConfig config, BiConsumer<Lane, Throwable> onFailure)
+      throws IOException {
+    Closer resources = new Closer();
+    try {
+      return new KraftNode(config, resources, onFailure);
+    } catch (IOException | RuntimeException e) {
+      resources.close();
+      throw e;
+    }
+  }
+
+  /** Returns the connector that starts the node of a broker, and stops it after the broker. */
+  public static BrokerLifecycle.Connector connector(BiConsumer<Lane, Throwable> onFailure) {
+    return (config, clientFactory, directory, resources) ->
+        new KraftBrokerLifecycle(
+            config, resources.add(start(config, onFailure)), resources.startLane("controller"));
+  }
+
+  private static RaftConfig raftConfig(KraftSettings settings) {
+    KraftSettings.Quorum quorum = settings.quorum();
+    KraftSettings.MetadataLog files = settings.log();
+    return new RaftConfig(
+        new QuorumConfig(
+            settings.clusterId(),
+            new ReplicaKey(settings.nodeId(), settings.metadataDirectoryId()),
+            settings.controllerListener(),
+            settings.advertisedEndpoints(),
+            settings.staticVoters(),
+            settings.bootstrapServers(),
+            quorum.autoJoin(),
+            quorum.electionTimeoutMs(),
+            quorum.electionBackoffMaxMs(),
+            quorum.fetchTimeoutMs(),
+            quorum.requestTimeoutMs(),
+            quorum.retryBackoffMs()),
+        settings.metadataDir(),
+        files.segmentBytes(),
+        files.segmentMs(),
+        files.retentionBytes(),
+        files.retentionMs(),
+        files.snapshotBytes(),
+        files.snapshotIntervalMs());
+  }
+
+  private ChannelSecurityInitializer connecting(ControllerListenerSecurity security)
+      throws IOException {
+    try {
+      return security.connecting();
+    } catch (ConfigException e) {
+      if (!settings.isController() || !raft.voters().ids().equals(List.of(settings.nodeId()))) {
+        throw e;
+      }
+      log.warn(
+          "This node cannot connect to other controllers, so it must stay the only one: {}",
+          e.getMessage());
+      return ChannelSecurityInitializer.NONE;
+    }
+  }
+
+  private void startController(
+      BrokerConfig config,
+      QuorumController role,
+      ControllerServer server,
+      ControllerListenerSecurity security)
+      throws IOException {
+    BrokerProbes probes = new BrokerProbes(config, transport, role, lane);
+    server.serve(raft, this::features, probes, lane);
+    ControllerChannel channel =
+        resources.add(
+            new ControllerChannel(
+                controllers,
+                lane,
+                "controller-" + settings.nodeId(),
+                settings.quorum().requestTimeoutMs()));
+    ControllerRegistrar registrar =
+        new ControllerRegistrar(
+            settings, server.bind(transport, security), loader::image, channel, lane);
+    loader.subscribe(
+        () -> {
+          registrar.check();
+          probes.onImage(loader.image().cluster());
+        },
+        () -> {
+          channel.onLeaderChange();
+          probes.suspectAll();
+        });
+    server.accept();
+  }
+
+  private void warnWhileWaiting() {
+    if (!loader.caughtUp().isDone()) {
+      log.warn(
+          "Waiting for the controller quorum. Check that most of its voters are running, and the security settings of their listener controllers={} leader={}",
+          raft.bootstrapAddresses(),
+          raft.leader().leaderId());
+      lane.schedule(WAIT_WARNING_MS, this::warnWhileWaiting);
+    }
+  }
+
+  NettyTransport transport() {
+    return transport;
+  }
+
+  /** Returns whether the node knows a leader of the quorum. */
+  public boolean hasQuorum() {
+    return raft.leader().hasLeader();
+  }
+
+  @Override
+  public MetadataImage image() {
+    return loader.image();
+  }
+
+  @Override
+  public CompletableFuture<Void> caughtUp() {
+    return loader.caughtUp();
+  }
+
+  @Override
+  public void subscribe(Runnable onImage, Runnable onLeaderChange) {
+    loader.subscribe(onImage, onLeaderChange);
+  }
+
+  @Override
+  public Controllers controllers() {
+    return controllers;
+  }
+
+  @Override
+  public FinalizedFeatures features() {
+    FinalizedFeatures features = image().cluster().features();
+    Map<String, Integer> levels = new HashMap<>(features.levels());
+    if (raft.kraftVersion() > 0) {
+      levels.put(Feature.KRAFT_VERSION.featureName(), raft.kraftVersion());
+    }
+    // As in Apache Kafka the epoch is the offset, so that clients can compare those of all brokers.
+    return new FinalizedFeatures(image().offset(), levels);
+  }
+
+  @Override
+  public boolean isActiveController() {
+    return controller != null && controller.activeEpoch() >= 0;
+  }
+
+  @Override
+  public PartitionReplicationStats replicationStats() {
+    return stats;
+  }
+
+  @Override
+  public void declareMetrics(MetricRegistry registry) {
+    raft.declareMetrics(registry);
+    MBeanNamePrefix type = new MBeanNamePrefix("kafka.server", "MetadataLoader");
+    registry.gauge(
+        type.metric("CurrentMetadataVersion", "The finalized level of metadata.version"),
+        () -> image().level(MetadataVersion.FEATURE_NAME));
+    registry.gauge(
+        type.metric("CurrentControllerId", "The leader of the controller quorum, or -1"),
+        () -> raft.leader().leaderId());
+    if (controller != null) {
+      controller.declareMetrics(registry);
+      registry.gauge(
+          new MBeanNamePrefix("kafka.controller", "ControllerEventManager")
+              .metric("EventQueueSize", "Tasks that wait for the controller thread"),
+          lane::depth);
+    }
+  }
+
+  private void leaveQuorum() throws InterruptedException, ExecutionException, TimeoutException {
+    if (!lane.hasFailed()) {
+      raft.shutdown().get(SHUTDOWN_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  @Override
+  public void close() {
+    resources.close();
+  }
+}

@@ -1,0 +1,309 @@
+package io.castellan.server.kafka.kraft.broker;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
+import io.castellan.kafka.protocol.message.CreateTopics;
+import io.castellan.kafka.protocol.message.DeleteTopics;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.kafka.protocol.metadata.ConfigRecord;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
+import io.castellan.server.kafka.kraft.client.ControllerChannel;
+import io.castellan.server.kafka.kraft.image.EntityConfigs;
+import io.castellan.server.kafka.kraft.image.ImageConfigs;
+import io.castellan.server.kafka.kraft.image.ImageTopics;
+import io.castellan.server.kafka.kraft.image.KraftFeatures;
+import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.metadata.FeatureRange;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.security.DelegationToken;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclSnapshot;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.store.AclStore;
+import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.store.FeatureStore;
+import io.castellan.server.kafka.store.MetadataStore;
+import io.castellan.server.kafka.store.TokenStore;
+import io.castellan.server.kafka.store.TopicStore;
+import io.castellan.server.lane.Lane;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The metadata as a KRaft broker's components see it. They read the newest image, and their own
+ * changes go to the controller under the broker's principal. Clients' changes are forwarded
+ * instead, so the methods that only their handlers call report {@code NOT_CONTROLLER}.
+ */
+final class BrokerStore implements MetadataStore {
+  private static final byte TOPIC = 2;
+  private static final byte SET = 0;
+  private static final byte DELETE = 1;
+
+  private final Supplier<MetadataImage> image;
+  private final BrokerChannels channels;
+  private final AppliedOffset applied;
+  private final Lane lane;
+  private final Topics topics;
+  private final Configs configs;
+  private final ControllerOnly controllerOnly = new ControllerOnly();
+
+  BrokerStore(
+      Supplier<MetadataImage> image,
+      BrokerChannels channels,
+      AppliedOffset applied,
+      Lane lane,
+      Scope state) {
+    this.image = image;
+    this.channels = channels;
+    this.applied = applied;
+    this.lane = lane;
+    this.topics = new Topics(state);
+    this.configs = new Configs();
+  }
+
+  @Override
+  public TopicStore topics() {
+    return topics;
+  }
+
+  @Override
+  public ConfigStore configs() {
+    return configs;
+  }
+
+  @Override
+  public FeatureStore features() {
+    return controllerOnly;
+  }
+
+  @Override
+  public TokenStore tokens() {
+    return controllerOnly;
+  }
+
+  @Override
+  public AclStore acls() {
+    return controllerOnly;
+  }
+
+  @Override
+  public LegacyZkOffsetStorage offsets() {
+    return LegacyZkOffsetStorage.NONE;
+  }
+
+  private <R extends Record> void send(
+      ControllerChannel channel,
+      Record request,
+      Class<R> responseType,
+      ToIntFunction<R> errorCode,
+      Consumer<ErrorCode> done) {
+    channel.send(
+        responseType,
+        (version, versions) -> request,
+        errorCode,
+        BrokerChannels.TIMEOUT_MS,
+        response ->
+            applied.catchUp(
+                () -> done.accept(ErrorCode.forCode((short) errorCode.applyAsInt(response)))),
+        failure -> done.accept(failure.error()));
+  }
+
+  private static <T> int errorOf(List<T> results, ToIntFunction<T> errorCode) {
+    return results.isEmpty()
+        ? ErrorCode.UNKNOWN_SERVER_ERROR.code()
+        : errorCode.applyAsInt(results.get(0));
+  }
+
+  private final class Topics extends ImageTopics {
+    Topics(Scope state) {
+      super(image, state);
+    }
+
+    @Override
+    public void createTopic(
+        String topic,
+        SortedMap<Integer, List<Integer>> replicas,
+        Map<String, String> config,
+        Consumer<ErrorCode> done) {
+      if (hasRoom(topic, replicas)) {
+        createRegardless(topic, replicas, config, done);
+      } else {
+        lane.execute(() -> done.accept(ErrorCode.POLICY_VIOLATION));
+      }
+    }
+
+    @Override
+    public void createRegardless(
+        String topic,
+        SortedMap<Integer, List<Integer>> replicas,
+        Map<String, String> config,
+        Consumer<ErrorCode> done) {
+      var creatable =
+          new CreateTopics.Request.CreatableTopic(
+              topic,
+              -1,
+              (short) -1,
+              replicas.entrySet().stream()
+                  .map(
+                      e ->
+                          new CreateTopics.Request.CreatableReplicaAssignment(
+                              e.getKey(), e.getValue()))
+                  .toList(),
+              config.entrySet().stream()
+                  .map(e -> new CreateTopics.Request.CreatableTopicConfig(e.getKey(), e.getValue()))
+                  .toList());
+      send(
+          channels.forTopic(topic),
+          new CreateTopics.Request(List.of(creatable), BrokerChannels.TIMEOUT_MS, false),
+          CreateTopics.Response.class,
+          response -> errorOf(response.topics(), result -> result.errorCode()),
+          done);
+    }
+
+    @Override
+    public void addPartitions(
+        String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done) {
+      done.accept(ErrorCode.NOT_CONTROLLER);
+    }
+
+    @Override
+    public void requestDeletion(String topic, Consumer<ErrorCode> done) {
+      send(
+          channels.forTopic(topic),
+          new DeleteTopics.Request(
+              List.of(new DeleteTopics.Request.DeleteTopicState(topic, Uuid.ZERO)),
+              List.of(),
+              BrokerChannels.TIMEOUT_MS),
+          DeleteTopics.Response.class,
+          response -> errorOf(response.responses(), result -> result.errorCode()),
+          error ->
+              done.accept(error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? ErrorCode.NONE : error));
+    }
+  }
+
+  private final class Configs extends ImageConfigs {
+    Configs() {
+      super(image);
+    }
+
+    @Override
+    public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
+      lane.execute(() -> done.accept(ErrorCode.NONE, configOf(image.get().cluster(), entityPath)));
+    }
+
+    /** Sends only the keys that differ, so that a concurrent change of others is no conflict. */
+    @Override
+    public void replace(
+        String entityPath,
+        VersionedConfig expected,
+        Map<String, String> config,
+        Runnable onConflict,
+        Consumer<ErrorCode> done) {
+      if (!entityPath.startsWith("topics/")) {
+        done.accept(ErrorCode.NOT_CONTROLLER);
+        return;
+      }
+      String topic = entityPath.substring(entityPath.indexOf('/') + 1);
+      var changes =
+          EntityConfigs.records(entityPath, expected.config(), config).stream()
+              .map(ConfigRecord.class::cast)
+              .map(
+                  change ->
+                      new IncrementalAlterConfigs.Request.AlterableConfig(
+                          change.name(), change.value() == null ? DELETE : SET, change.value()))
+              .toList();
+      send(
+          channels.forTopic(topic),
+          new IncrementalAlterConfigs.Request(
+              List.of(
+                  new IncrementalAlterConfigs.Request.AlterConfigsResource(TOPIC, topic, changes)),
+              false),
+          IncrementalAlterConfigs.Response.class,
+          response -> errorOf(response.responses(), result -> result.errorCode()),
+          done);
+    }
+
+    @Override
+    public void setPasswords(
+        String entityPath,
+        VersionedConfig expected,
+        List<AlterUserScramCredentials.Request.ScramCredentialUpsertion> passwords,
+        Runnable onConflict,
+        Consumer<ErrorCode> done) {
+      // Apache Kafka's controller refuses to change one user twice in a request.
+      send(
+          channels.admin(),
+          new AlterUserScramCredentials.Request(List.of(), passwords.subList(0, 1)),
+          AlterUserScramCredentials.Response.class,
+          response -> errorOf(response.results(), result -> result.errorCode()),
+          error -> {
+            if (error == ErrorCode.NONE && passwords.size() > 1) {
+              setPasswords(
+                  entityPath, expected, passwords.subList(1, passwords.size()), onConflict, done);
+            } else {
+              done.accept(error);
+            }
+          });
+    }
+  }
+
+  /** The state that a broker reads, but never changes for itself. */
+  private final class ControllerOnly implements AclStore, TokenStore, FeatureStore {
+    @Override
+    public KafkaAclSnapshot snapshot() {
+      return image.get().acls().snapshot();
+    }
+
+    @Override
+    public Map<String, DelegationToken> tokens() {
+      return image.get().tokens();
+    }
+
+    @Override
+    public CompletableFuture<Void> loadAndWatch() {
+      return completedFuture(null);
+    }
+
+    @Override
+    public void readSupportedFeatures(Consumer<@Nullable List<Map<String, FeatureRange>>> done) {
+      done.accept(image.get().brokers().values().stream().map(KraftFeatures::of).toList());
+    }
+
+    @Override
+    public void update(
+        ResourcePattern pattern,
+        UnaryOperator<Set<KafkaAclEntry>> updater,
+        Consumer<ErrorCode> done) {
+      done.accept(ErrorCode.NOT_CONTROLLER);
+    }
+
+    @Override
+    public void put(DelegationToken token, Consumer<ErrorCode> done) {
+      done.accept(ErrorCode.NOT_CONTROLLER);
+    }
+
+    @Override
+    public void remove(String id, Consumer<ErrorCode> done) {
+      done.accept(ErrorCode.NOT_CONTROLLER);
+    }
+
+    @Override
+    public void set(
+        FinalizedFeatures expected, Map<String, Integer> levels, Consumer<ErrorCode> done) {
+      done.accept(ErrorCode.NOT_CONTROLLER);
+    }
+  }
+}

@@ -1,0 +1,168 @@
+package io.castellan.server.kafka.kraft.broker;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AssignReplicasToDirs;
+import io.castellan.server.config.KraftSettings;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.kraft.client.ControllerChannel;
+import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
+import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.lane.Lane;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Tells the controller which log directory each replica is in (KIP-858). A replica that cannot be
+ * served is reported in the lost directory. That is the only way to have a KRaft controller take
+ * one replica out of service, and it is undone when the replica recovers. Owned by the lane.
+ */
+final class DirectoryReporter {
+  private static final Logger log = LoggerFactory.getLogger(DirectoryReporter.class);
+
+  /** The most assignments that Apache Kafka's controller takes in one request. */
+  private static final int MAX_ASSIGNMENTS = 2250;
+
+  private static final int RETRY_MS = 1000;
+
+  private final KraftSettings settings;
+  private final LogDirectories directories;
+  private final Supplier<MetadataImage> image;
+  private final ControllerChannel channel;
+  private final LongSupplier brokerEpoch;
+  private final Lane lane;
+  private final Set<TopicPartition> failed = new HashSet<>();
+  private final Set<TopicPartition> unchecked = new LinkedHashSet<>();
+  private boolean busy;
+
+  DirectoryReporter(
+      KraftSettings settings,
+      LogDirectories directories,
+      Supplier<MetadataImage> image,
+      ControllerChannel channel,
+      LongSupplier brokerEpoch,
+      Lane lane) {
+    this.settings = settings;
+    this.directories = directories;
+    this.image = image;
+    this.channel = channel;
+    this.brokerEpoch = brokerEpoch;
+    this.lane = lane;
+    directories.onMoved(id -> lane.execute(() -> check(id)));
+  }
+
+  /** Takes the outcome of giving a replica its role. */
+  void onApplied(TopicPartition id, boolean isServed) {
+    if (isServed) {
+      failed.remove(id);
+    } else {
+      failed.add(id);
+    }
+    check(id);
+  }
+
+  private void check(TopicPartition id) {
+    unchecked.add(id);
+    if (!busy) {
+      busy = true;
+      lane.execute(this::send);
+    }
+  }
+
+  private void send() {
+    Map<Uuid, Map<Uuid, List<AssignReplicasToDirs.Request.PartitionData>>> assignments =
+        new HashMap<>();
+    List<TopicPartition> sent = new ArrayList<>();
+    MetadataImage metadata = image.get();
+    for (Iterator<TopicPartition> each = unchecked.iterator();
+        each.hasNext() && sent.size() < MAX_ASSIGNMENTS;
+        each.remove()) {
+      TopicPartition id = each.next();
+      TopicImage topic = metadata.cluster().topic(id.topic());
+      PartitionImage partition = topic == null ? null : topic.partition(id.partition());
+      if (topic == null || partition == null || !partition.replicas().contains(settings.nodeId())) {
+        failed.remove(id);
+      } else if (metadata.version().hasDirectories()) {
+        Uuid directory = directoryOf(id, partition);
+        if (!directory.equals(Directories.of(partition, settings.nodeId()))) {
+          assignments
+              .computeIfAbsent(directory, key -> new HashMap<>())
+              .computeIfAbsent(topic.id(), key -> new ArrayList<>())
+              .add(new AssignReplicasToDirs.Request.PartitionData(id.partition()));
+          sent.add(id);
+        }
+      }
+    }
+    busy = !sent.isEmpty();
+    if (busy) {
+      var request =
+          new AssignReplicasToDirs.Request(
+              settings.nodeId(),
+              brokerEpoch.getAsLong(),
+              assignments.entrySet().stream()
+                  .map(
+                      directory ->
+                          new AssignReplicasToDirs.Request.DirectoryData(
+                              directory.getKey(),
+                              directory.getValue().entrySet().stream()
+                                  .map(
+                                      topic ->
+                                          new AssignReplicasToDirs.Request.TopicData(
+                                              topic.getKey(), topic.getValue()))
+                                  .toList()))
+                  .toList());
+      channel.send(
+          AssignReplicasToDirs.Response.class,
+          (version, versions) -> request,
+          AssignReplicasToDirs.Response::errorCode,
+          BrokerChannels.TIMEOUT_MS,
+          response -> onResponse(sent, ErrorCode.forCode(response.errorCode())),
+          failure -> onResponse(sent, failure.error()));
+    }
+  }
+
+  private Uuid directoryOf(TopicPartition id, PartitionImage partition) {
+    Uuid assigned = Directories.of(partition, settings.nodeId());
+    LogDirectory directory = directories.directoryOf(id);
+    if (directory != null && (directories.isOffline(directory) || !failed.contains(id))) {
+      return settings.directoryIds().getOrDefault(directory.path(), Directories.LOST);
+    }
+    // Without another candidate, a report would only delay the partition's return.
+    boolean isLastCandidate =
+        partition.isr().equals(List.of(settings.nodeId()))
+            && partition.details().eligible().isEmpty();
+    return !failed.contains(id)
+            || isLastCandidate
+            || partition.failedReplicas().contains(settings.nodeId())
+        ? assigned
+        : Directories.LOST;
+  }
+
+  /**
+   * A change that is committed comes back as a new state of the partition, which is checked again.
+   */
+  private void onResponse(List<TopicPartition> sent, ErrorCode error) {
+    if (error != ErrorCode.NONE) {
+      log.warn(
+          "Failed to tell the controller the log directories of replicas; retrying replicas={} error={}",
+          sent.size(),
+          error);
+      unchecked.addAll(sent);
+    }
+    lane.schedule(error == ErrorCode.NONE ? 0 : RETRY_MS, this::send);
+  }
+}

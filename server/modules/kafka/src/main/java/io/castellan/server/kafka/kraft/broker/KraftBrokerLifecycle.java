@@ -1,0 +1,434 @@
+package io.castellan.server.kafka.kraft.broker;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.kafka.protocol.metadata.Feature;
+import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.KraftSettings;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
+import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
+import io.castellan.server.kafka.kraft.client.ControllerChannel;
+import io.castellan.server.kafka.kraft.image.KraftFeatures;
+import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.log.dir.LogDirectory;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.membership.BrokerResources;
+import io.castellan.server.kafka.membership.ClusterAndBrokerId;
+import io.castellan.server.kafka.membership.ControllerClient;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.BrokerEndpoint;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
+import io.castellan.server.kafka.partition.HostedPartitionRegistry;
+import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.partition.ReplicaManager;
+import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
+import io.castellan.server.kafka.store.AclStore;
+import io.castellan.server.kafka.store.MetadataStore;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MBeanNamePrefix;
+import io.castellan.server.metrics.MetricRegistry;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The life cycle of a broker in KRaft mode. It registers fenced, applies the log up to its own
+ * registration, and only then asks to be unfenced. Owned by the broker's controller lane; public
+ * methods may be called from any thread.
+ */
+public final class KraftBrokerLifecycle implements BrokerLifecycle {
+  private static final Logger log = LoggerFactory.getLogger(KraftBrokerLifecycle.class);
+
+  private static final int AMEND_RETRY_MS = 10_000;
+
+  /** The heartbeat API of each kind of group that a feature turns on. */
+  private static final Map<ApiKey, Feature> GROUP_FEATURES =
+      Map.of(
+          ApiKey.CONSUMER_GROUP_HEARTBEAT,
+          Feature.GROUP_VERSION,
+          ApiKey.SHARE_GROUP_HEARTBEAT,
+          Feature.SHARE_VERSION,
+          ApiKey.STREAMS_GROUP_HEARTBEAT,
+          Feature.STREAMS_VERSION);
+
+  private final BrokerConfig config;
+  private final KraftSettings settings;
+  private final MetadataSource node;
+  private final Lane lane;
+  private final Scope state = StateBudget.PROCESS.scope();
+  private final MetadataCache cache;
+  private final BrokerChannels channels;
+  private final AppliedOffset applied;
+  private final BrokerStore store;
+  private final AtomicBoolean publishQueued = new AtomicBoolean();
+  private final CompletableFuture<Void> joined = new CompletableFuture<>();
+  private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
+  private @Nullable LogDirectories directories;
+  private volatile @Nullable BrokerSession session;
+  private @Nullable ReplicaManager logs;
+  private @Nullable ReplicaPublisher publisher;
+  private Supplier<List<BrokerEndpoint>> endpoints = List::of;
+  private @Nullable MetadataImage published;
+  private CompletableFuture<?> rolesApplied = completedFuture(null);
+  private volatile boolean closed;
+
+  public KraftBrokerLifecycle(BrokerConfig config, MetadataSource node, Lane lane) {
+    this.config = config;
+    this.settings = requireNonNull(config.kraft());
+    this.node = node;
+    this.lane = lane;
+    this.cache = new MetadataCache(lane, state, image -> {});
+    this.channels = BrokerChannels.open(node.controllers(), lane, settings.session().timeoutMs());
+    this.applied = new AppliedOffset(node.controllers(), channels.admin(), lane);
+    this.store = new BrokerStore(node::image, channels, applied, lane, state);
+    cache.markForwarding();
+    node.subscribe(this::queuePublish, () -> lane.execute(this::onLeaderChange));
+  }
+
+  @Override
+  public void onDirectoriesOpened(LogDirectories opened) {
+    opened.keepOnly(settings.directoryIds().keySet());
+    opened.setCordoned(settings.session().cordonedDirs());
+    directories = opened;
+    session = new BrokerSession(config, opened, channels.heartbeats(), applied, lane);
+  }
+
+  @Override
+  public CompletableFuture<Void> checkClusterSupported() {
+    return node.caughtUp();
+  }
+
+  @Override
+  public CompletableFuture<ClusterAndBrokerId> resolveIdentity(OptionalInt storedBrokerId) {
+    cache.onIdentified(settings.clusterId(), settings.nodeId());
+    return completedFuture(new ClusterAndBrokerId(settings.clusterId(), settings.nodeId()));
+  }
+
+  @Override
+  public CompletableFuture<AclStore> loadAcls(BrokerResources resources) {
+    return completedFuture(store.acls());
+  }
+
+  /** Does nothing, because no listener accepts before the whole image is published. */
+  @Override
+  public CompletableFuture<Void> loadUserConfigs() {
+    return completedFuture(null);
+  }
+
+  @Override
+  public void onLogsLoaded(ReplicaManager loaded) {
+    logs = loaded;
+  }
+
+  @Override
+  public void serveControlPlane(
+      KafkaApiHandlerRegistry registry,
+      ReplicaStateChangeApplier replicas,
+      HostedPartitionRegistry partitions) {
+    new Forwarder(channels, cache, applied).serve(registry);
+    registry.replace(
+        ApiVersions.Request.class,
+        new ApiVersionsHandler(
+            registry,
+            settings.nodeId(),
+            settings.clusterId(),
+            node::features,
+            KraftFeatures.SUPPORTED));
+    cache.addImageListener(
+        (before, after) -> {
+          if (!before.features().equals(after.features())) {
+            // Until a feature is finalized, other brokers may be unable to coordinate its groups.
+            GROUP_FEATURES.forEach(
+                (api, feature) ->
+                    registry.capAdvertisedVersion(
+                        api,
+                        after.features().levels().containsKey(feature.featureName())
+                            ? api.maxVersion()
+                            : -1));
+          }
+          String id = Integer.toString(settings.nodeId());
+          if (!before.brokerConfig(id).equals(after.brokerConfig(id))) {
+            updateCordonedDirectories();
+          }
+        });
+  }
+
+  private void updateCordonedDirectories() {
+    try {
+      requireNonNull(directories)
+          .setCordoned(
+              KraftSettings.Session.of(ConfigResourceTypes.layers(cache, config).effective())
+                  .cordonedDirs());
+      session().heartbeatNow();
+    } catch (ConfigException e) {
+      log.error("Ignoring a dynamic broker config: {}", e.getMessage());
+    }
+  }
+
+  /** The future completes when the replicas have their roles. The broker is still fenced then. */
+  @Override
+  public CompletableFuture<Void> join(
+      ReplicaStateChangeApplier replicas,
+      Supplier<List<BrokerEndpoint>> advertised,
+      BooleanSupplier possibleDataLoss) {
+    lane.execute(
+        () -> {
+          endpoints = advertised;
+          DirectoryReporter reporter =
+              new DirectoryReporter(
+                  settings,
+                  requireNonNull(directories),
+                  () -> requireNonNull(published),
+                  channels.replication(),
+                  session()::epoch,
+                  lane);
+          publisher =
+              new ReplicaPublisher(
+                  settings.nodeId(), replicas, requireNonNull(logs), reporter, lane);
+          session()
+              .register(
+                  advertised.get(),
+                  possibleDataLoss.getAsBoolean() ? -1 : previousEpoch(),
+                  refusal -> {
+                    if (refusal == null) {
+                      publish();
+                    } else {
+                      joined.completeExceptionally(new BrokerClusterJoinException(refusal));
+                    }
+                  });
+        });
+    return joined;
+  }
+
+  /**
+   * After only the process has died, the page cache has kept every record, as a clean shutdown
+   * would.
+   */
+  private long previousEpoch() {
+    LogDirectories opened = requireNonNull(directories);
+    RegisterBrokerRecord last = node.image().brokers().get(settings.nodeId());
+    boolean isIntact =
+        last != null
+            && opened.offline().isEmpty()
+            && opened.online().stream().allMatch(LogDirectory::hadProcessCrash)
+            && Set.copyOf(last.logDirs())
+                .equals(
+                    opened.online().stream()
+                        .map(directory -> settings.directoryIds().get(directory.path()))
+                        .collect(Collectors.toSet()));
+    return isIntact ? requireNonNull(last).brokerEpoch() : opened.previousBrokerEpoch();
+  }
+
+  @Override
+  public CompletableFuture<?> awaitMetadata() {
+    lane.execute(session()::onReady);
+    return unfenced;
+  }
+
+  private void queuePublish() {
+    if (publishQueued.compareAndSet(false, true)) {
+      lane.execute(
+          () -> {
+            publishQueued.set(false);
+            publish();
+          });
+    }
+  }
+
+  /**
+   * Applies the newest image. One from before the registration could name a former process as a
+   * leader.
+   */
+  private void publish() {
+    MetadataImage image = node.image();
+    MetadataImage before = published;
+    if (closed
+        || publisher == null
+        || session().epoch() < 0
+        || image.offset() < session().epoch()) {
+      applied.advance(publisher == null ? image.offset() : -1);
+      return;
+    }
+    RegisterBrokerRecord registration = image.brokers().get(settings.nodeId());
+    if (registration != null && !registration.incarnationId().equals(session().incarnation())) {
+      // On purpose uncaught: two processes must never act as one broker.
+      throw new IllegalStateException(
+          "Another process has registered as broker "
+              + settings.nodeId()
+              + ". Give each node its own node.id");
+    }
+    published = image;
+    if (before == null || before.cluster() != image.cluster()) {
+      cache.replace(image.cluster(), forwardingBroker(image.cluster()));
+      rolesApplied = CompletableFuture.allOf(rolesApplied, publisher.publish(image.cluster()));
+      if (before != null
+          && !before.version().hasDirectories()
+          && image.version().hasDirectories()) {
+        updateRegistration();
+        reportLogDirEvent();
+      }
+    }
+    rolesApplied.whenComplete((done, failure) -> lane.execute(() -> onApplied(image, failure)));
+  }
+
+  /**
+   * Returns the broker that clients send admin requests to. Any would do; all name the same one.
+   */
+  private int forwardingBroker(ClusterImage image) {
+    return image.brokers().keySet().stream()
+        .filter(id -> !image.inactiveBrokers().shuttingDown().contains(id))
+        .findFirst()
+        .orElse(settings.nodeId());
+  }
+
+  private void onApplied(MetadataImage image, @Nullable Throwable failure) {
+    if (failure != null) {
+      throw new IllegalStateException(
+          "Failed to apply the metadata at offset " + image.offset(), failure);
+    }
+    applied.advance(image.offset());
+    joined.complete(null);
+    ClusterImage cluster = image.cluster();
+    if (cluster.broker(settings.nodeId()) != null) {
+      unfenced.complete(null);
+    }
+    if (cluster.inactiveBrokers().shuttingDown().stream()
+        .anyMatch(id -> cluster.broker(id) != null)) {
+      session().heartbeatNow(); // That broker waits until every other has seen its partitions' new
+      // leaders.
+    }
+  }
+
+  private void onLeaderChange() {
+    channels.all().forEach(ControllerChannel::onLeaderChange);
+    BrokerSession current = session;
+    if (current != null && node.controllers().raft().leader().hasLeader()) {
+      current.heartbeatNow();
+    }
+  }
+
+  @Override
+  public void updateRegistration() {
+    lane.execute(
+        () -> {
+          if (!closed && session().epoch() >= 0) {
+            session()
+                .register(
+                    endpoints.get(),
+                    -1,
+                    refusal -> {
+                      if (refusal != null) {
+                        log.error(
+                            "Failed to update the broker's registration; retrying. {}", refusal);
+                        lane.schedule(AMEND_RETRY_MS, this::updateRegistration);
+                      }
+                    });
+          }
+        });
+  }
+
+  @Override
+  public void reportLogDirEvent() {
+    lane.execute(
+        () -> {
+          if (closed || published == null || publisher == null) {
+            return;
+          }
+          if (!published.version().hasDirectories()
+              && requireNonNull(directories).hasFailedSinceStartup()) {
+            // On purpose uncaught: stopping is the only way to have other leaders elected.
+            throw new IllegalStateException(
+                "A log directory has failed, which a broker can report only from metadata.version "
+                    + MetadataVersion.V3_7_IV2
+                    + " on");
+          }
+          session().heartbeatNow();
+          rolesApplied = CompletableFuture.allOf(rolesApplied, publisher.applyAll());
+        });
+  }
+
+  @Override
+  public CompletableFuture<Void> controlledShutdown() {
+    if (!unfenced.isDone() || !config.controller().shutdown().enabled()) {
+      return completedFuture(null);
+    }
+    return CompletableFuture.supplyAsync(session()::shutDown, lane).thenCompose(mayStop -> mayStop);
+  }
+
+  private BrokerSession session() {
+    return requireNonNull(session, "The log directories are not open");
+  }
+
+  @Override
+  public MetadataCache metadataCache() {
+    return cache;
+  }
+
+  @Override
+  public MetadataStore store() {
+    return store;
+  }
+
+  @Override
+  public ControllerClient controllerClient() {
+    return new KraftControllerClient(
+        settings.nodeId(), session()::epoch, channels.replication(), lane);
+  }
+
+  @Override
+  public boolean isConnected() {
+    return session().isConnected();
+  }
+
+  @Override
+  public boolean isController() {
+    return node.isActiveController();
+  }
+
+  @Override
+  public PartitionReplicationStats replicationStats() {
+    return node.replicationStats();
+  }
+
+  @Override
+  public void declareMetrics(MetricRegistry registry) {
+    node.declareMetrics(registry);
+    registry.gauge(
+        new MBeanNamePrefix("kafka.server", "broker-metadata-metrics")
+            .attribute(
+                "last-applied-record-offset",
+                "The last metadata record that this broker has applied"),
+        applied::get);
+  }
+
+  /** Does nothing, because only a controlled shutdown ends the session. */
+  @Override
+  public void abandonSessionOnClose() {}
+
+  @Override
+  public void close() {
+    closed = true;
+    channels.all().forEach(ControllerChannel::close);
+    state.close();
+  }
+}

@@ -1,0 +1,34 @@
+package io.castellan.server.kafka.kraft.broker;
+
+import io.castellan.server.kafka.kraft.client.Controllers;
+import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.metadata.FinalizedFeatures;
+import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.metrics.MetricRegistry;
+import java.util.concurrent.CompletableFuture;
+
+/** What a broker uses of its node, which follows the metadata log. Thread-safe. */
+public interface MetadataSource {
+  /** Returns the newest committed state. */
+  MetadataImage image();
+
+  /** Returns a future that completes when the state has first reached the high watermark. */
+  CompletableFuture<Void> caughtUp();
+
+  /**
+   * Sets what is run, on the node's lane, after the image and after the quorum's leader has
+   * changed.
+   */
+  void subscribe(Runnable onImage, Runnable onLeaderChange);
+
+  Controllers controllers();
+
+  /** Returns the finalized features with {@code kraft.version}, which the quorum itself keeps. */
+  FinalizedFeatures features();
+
+  boolean isActiveController();
+
+  PartitionReplicationStats replicationStats();
+
+  void declareMetrics(MetricRegistry registry);
+}

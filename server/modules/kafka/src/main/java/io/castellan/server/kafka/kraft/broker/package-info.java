@@ -1,0 +1,9 @@
+/**
+ * A broker in a KRaft cluster. {@link io.castellan.server.kafka.kraft.broker.KraftBrokerLifecycle}
+ * takes the images that its node loads from the metadata log, derives the replicas' roles from
+ * them, keeps the broker registered, and forwards admin requests to the controller.
+ */
+@NullMarked
+package io.castellan.server.kafka.kraft.broker;
+
+import org.jspecify.annotations.NullMarked;

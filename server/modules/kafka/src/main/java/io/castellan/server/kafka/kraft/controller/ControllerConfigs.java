@@ -1,0 +1,107 @@
+package io.castellan.server.kafka.kraft.controller;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.metadata.ClearElrRecord;
+import io.castellan.kafka.protocol.metadata.MetadataRecord;
+import io.castellan.server.heap.StateBudget.Account;
+import io.castellan.server.heap.StateBudget.Scope;
+import io.castellan.server.heap.StateKind;
+import io.castellan.server.kafka.kraft.image.EntityConfigs;
+import io.castellan.server.kafka.kraft.image.ImageConfigs;
+import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.metadata.MetadataSize;
+import io.castellan.server.lane.Lane;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Changes configs, quotas and SCRAM users by appending records. */
+final class ControllerConfigs extends ImageConfigs {
+  private final MetadataWriter writer;
+  private final ReplicationControl replication;
+  private final Lane lane;
+  private final Scope state;
+
+  ControllerConfigs(
+      Supplier<MetadataImage> committed,
+      MetadataWriter writer,
+      ReplicationControl replication,
+      Lane lane,
+      Scope state) {
+    super(committed);
+    this.writer = writer;
+    this.replication = replication;
+    this.lane = lane;
+    this.state = state;
+  }
+
+  @Override
+  public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
+    lane.execute(
+        () -> {
+          VersionedConfig config = configOf(writer.latest().cluster(), entityPath);
+          writer.afterCommit(error -> done.accept(error, config));
+        });
+  }
+
+  @Override
+  public void replace(
+      String entityPath,
+      VersionedConfig expected,
+      Map<String, String> config,
+      Runnable onConflict,
+      Consumer<ErrorCode> done) {
+    lane.execute(
+        () -> {
+          VersionedConfig current = configOf(writer.latest().cluster(), entityPath);
+          if (!current.equals(expected)) {
+            onConflict.run();
+          } else if (current.version() < 0) {
+            done.accept(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
+          } else {
+            write(entityPath, current.config(), config, done);
+          }
+        });
+  }
+
+  private void write(
+      String path,
+      Map<String, String> before,
+      Map<String, String> after,
+      Consumer<ErrorCode> done) {
+    Account reserved = state.open(StateKind.ACLS);
+    long growth = MetadataSize.ofConfig(path, after) - MetadataSize.ofConfig(path, before);
+    boolean isNew = before.isEmpty() && !path.startsWith("brokers/");
+    if (!(isNew ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
+      done.accept(ErrorCode.POLICY_VIOLATION);
+      return;
+    }
+    reserved.add(Math.max(0, growth));
+    List<MetadataRecord> records = new ArrayList<>(EntityConfigs.records(path, before, after));
+    boolean isTopic = path.startsWith("topics/");
+    if (writer.latest().hasElr()
+        && (isTopic || path.equals(ElectionConfig.CLUSTER))
+        && differs(before, after, ElectionConfig.MIN_ISR)) {
+      // With a lower minimum the high watermark advances without the replicas that were eligible.
+      records.add(new ClearElrRecord(isTopic ? path.substring(path.indexOf('/') + 1) : ""));
+    }
+    writer.write(
+        records,
+        error -> {
+          reserved.close();
+          done.accept(error);
+        });
+    if (differs(before, after, ElectionConfig.UNCLEAN)) {
+      replication.electMissingLeaders();
+    }
+  }
+
+  private static boolean differs(
+      Map<String, String> before, Map<String, String> after, String key) {
+    return !Objects.equals(before.get(key), after.get(key));
+  }
+}
