@@ -37,11 +37,14 @@ public enum ApacheRelease {
   KAFKA_3_9_2("kafka", "3.9.2"),
   /** Kafka 4.0.1, without the tools that are not in the server's jars. */
   KAFKA_4_0_1("kafka", "4.0.1"),
+
   /**
-   * Kafka 4.4.0, the latest release of the clients and the broker. Its command-line tools were not
-   * published, so those of 4.3.1 are used.
+   * Kafka 4.4.0, the latest release of the clients and the broker. Its class path has the
+   * command-line tools of 4.3.1.
    */
   KAFKA_4_4_0("kafka", "4.4.0"),
+  /** The tools of Kafka 4.4.0, without the server. */
+  TOOLS_4_4_0("tools", "4.4.0"),
   /** Kafka Streams, with the client library of the same release. */
   STREAMS_2_7_2("streams", "2.7.2"),
   STREAMS_3_4_1("streams", "3.4.1"),
@@ -103,23 +106,25 @@ public enum ApacheRelease {
 
   /**
    * Returns the Kafka releases whose clients are tested, oldest first: all of them with {@code mvn
-   * -Pfull-matrix}, otherwise a sample.
+   * -Pfull-matrix}, otherwise a sample. The consumer of 0.8 needs ZooKeeper.
    */
   public static List<ApacheRelease> kafkaClients() {
-    return CompatibilityMatrix.isFull()
-        ? List.of(
-            KAFKA_0_8_2_2,
-            KAFKA_0_9_0_1,
-            KAFKA_0_10_0_1,
-            KAFKA_0_10_2_2,
-            KAFKA_0_11_0_3,
-            KAFKA_1_1_1,
-            KAFKA_2_0_1,
-            KAFKA_2_7_2,
-            KAFKA_3_4_1,
-            KAFKA_3_9_2,
-            KAFKA_4_4_0)
-        : List.of(KAFKA_0_8_2_2, KAFKA_0_10_2_2, KAFKA_2_7_2, KAFKA_4_4_0);
+    List<ApacheRelease> releases =
+        CompatibilityMatrix.isFull()
+            ? List.of(
+                KAFKA_0_8_2_2,
+                KAFKA_0_9_0_1,
+                KAFKA_0_10_0_1,
+                KAFKA_0_10_2_2,
+                KAFKA_0_11_0_3,
+                KAFKA_1_1_1,
+                KAFKA_2_0_1,
+                KAFKA_2_7_2,
+                KAFKA_3_4_1,
+                KAFKA_3_9_2,
+                KAFKA_4_4_0)
+            : List.of(KAFKA_0_8_2_2, KAFKA_0_10_2_2, KAFKA_2_7_2, KAFKA_4_4_0);
+    return MetadataMode.isKraft() ? releases.subList(1, releases.size()) : releases;
   }
 
   /**

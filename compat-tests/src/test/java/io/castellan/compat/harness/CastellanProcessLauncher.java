@@ -20,6 +20,8 @@ import java.util.Map;
  *
  * <p>With {@code castellan.subject=stock}, this class starts Apache ZooKeeper 3.9.6 or Apache Kafka
  * 3.4.1 instead of Castellan. That checks that a test also passes on the Apache servers.
+ *
+ * <p>In {@link MetadataMode KRaft mode}, the ZooKeeper server of a Kafka test is a controller.
  */
 public final class CastellanProcessLauncher {
   static final String MAIN_CLASS = "io.castellan.server.Castellan";
@@ -43,6 +45,9 @@ public final class CastellanProcessLauncher {
   /** Starts only the ZooKeeper server, with the given JVM options. */
   public static ServerProcess zooKeeper(
       Path directory, int port, List<String> lines, List<String> jvmOptions) {
+    if (MetadataMode.isKraft()) {
+      return KraftStandIn.controller(directory, port, lines, jvmOptions);
+    }
     if (USE_APACHE) {
       return ApacheServerLauncher.zooKeeper(
           ApacheRelease.ZOOKEEPER_3_9_6, directory, port, lines, jvmOptions);
@@ -80,12 +85,15 @@ public final class CastellanProcessLauncher {
       String zooKeeperConnect,
       List<String> lines,
       List<String> jvmOptions) {
-    if (USE_APACHE) {
-      return ApacheServerLauncher.kafka(
-          ApacheRelease.KAFKA_3_4_1, directory, port, zooKeeperConnect, lines, jvmOptions);
-    }
     Path properties =
         ApacheServerLauncher.serverProperties(directory, port, zooKeeperConnect, lines);
+    if (MetadataMode.isKraft()) {
+      return KraftStandIn.broker(properties, port, jvmOptions);
+    }
+    if (USE_APACHE) {
+      return ApacheServerLauncher.kafka(
+          ApacheRelease.KAFKA_3_4_1, properties, ReadinessProbe.kafka(port), jvmOptions);
+    }
     return start(
         directory,
         ReadinessProbe.kafka(port),
@@ -104,11 +112,19 @@ public final class CastellanProcessLauncher {
       int kafkaPort,
       List<String> lines,
       List<String> jvmOptions) {
+    List<String> options = writeConfigs(directory, zooKeeperPort, kafkaPort, lines);
+    if (MetadataMode.isKraft()) {
+      return KraftStandIn.combined(
+          KraftServer.CASTELLAN,
+          directory.resolve("kafka/server.properties"),
+          kafkaPort,
+          jvmOptions);
+    }
     return start(
         directory,
         ReadinessProbe.zooKeeper(zooKeeperPort).and(ReadinessProbe.kafka(kafkaPort)),
         jvmOptions,
-        writeConfigs(directory, zooKeeperPort, kafkaPort, lines).toArray(String[]::new));
+        options.toArray(String[]::new));
   }
 
   /** Starts a KRaft node in the directory of an existing server.properties. */

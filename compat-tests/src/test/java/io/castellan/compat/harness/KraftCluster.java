@@ -26,6 +26,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeQuorumResponseData;
 import org.apache.kafka.common.message.DescribeQuorumResponseData.PartitionData;
 import org.apache.kafka.common.requests.DescribeQuorumRequest;
+import org.apache.kafka.common.security.scram.ScramLoginModule;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,9 +51,12 @@ public final class KraftCluster implements AutoCloseable {
           "num.io.threads=2",
           "background.threads=2");
 
-  /** Apache's controller logs an error for each request that it gets while it is not active. */
-  private static final String APACHE_FAILOVER_ERROR =
-      "ControllerApis .*\\n.*NotControllerException";
+  /**
+   * What Apache Kafka logs as an error in normal operation: a request to a controller that is not
+   * active, and a partition that is added to a topic.
+   */
+  private static final String APACHE_ROUTINE_ERRORS =
+      "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
@@ -85,7 +89,7 @@ public final class KraftCluster implements AutoCloseable {
   private final List<Node> initialVoters = new ArrayList<>();
 
   private final Set<Integer> paused = new HashSet<>();
-  private ServerLogErrorScanner errors = ServerLogErrorScanner.of(APACHE_FAILOVER_ERROR);
+  private ServerLogErrorScanner errors = ServerLogErrorScanner.of(APACHE_ROUTINE_ERRORS);
   private List<String> jvmOptions = JavaCommandBuilder.LIGHTWEIGHT_OPTIONS;
 
   /**
@@ -110,6 +114,20 @@ public final class KraftCluster implements AutoCloseable {
   /** Adds lines to one node's server.properties, from its next format or start. */
   public void configure(int id, String... lines) {
     node(id).config.addAll(List.of(lines));
+  }
+
+  /** Gives a broker a SASL_PLAINTEXT listener with SCRAM-SHA-256, and returns its port. */
+  public int addScramListener(int id) {
+    int port = PortAllocator.free();
+    node(id).extraListeners.add("SASL_PLAINTEXT://127.0.0.1:" + port);
+    configure(
+        id,
+        "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms=SCRAM-SHA-256",
+        "listener.name.sasl_plaintext.scram-sha-256.sasl.jaas.config="
+            + ScramLoginModule.class.getName()
+            + " required;");
+    return port;
   }
 
   /** Sets the JVM options of the servers that start from now on. */
@@ -168,7 +186,6 @@ public final class KraftCluster implements AutoCloseable {
               () -> {
                 node.process =
                     server.start(properties, ready, jvmOptions).withLogErrorCheck(errors);
-                node.server = server;
               },
               start -> new Thread(start, "start-node-" + id).start()));
     }
@@ -323,11 +340,6 @@ public final class KraftCluster implements AutoCloseable {
     return requireNonNull(node(id).process, () -> "node " + id + " is not running");
   }
 
-  /** Returns the server that last ran a node. */
-  public KraftServer server(int id) {
-    return requireNonNull(node(id).server, () -> "node " + id + " was never started");
-  }
-
   public List<Integer> brokers() {
     return ids(Node::isBroker);
   }
@@ -381,6 +393,7 @@ public final class KraftCluster implements AutoCloseable {
     if (node.isController()) {
       listeners.add("CONTROLLER://" + node.controllerAddress());
     }
+    listeners.addAll(node.extraListeners);
     int replicas = Math.max(1, Math.min(3, brokers().size()));
     List<String> lines =
         new ArrayList<>(
@@ -431,9 +444,9 @@ public final class KraftCluster implements AutoCloseable {
     final int controllerPort = PortAllocator.free();
     final Uuid directoryId = Uuid.randomUuid();
     final List<String> config = new ArrayList<>();
+    final List<String> extraListeners = new ArrayList<>();
     boolean formatted;
     @Nullable ServerProcess process;
-    @Nullable KraftServer server;
 
     Node(int id, Roles roles) {
       this.id = id;

@@ -44,7 +44,8 @@ public record SingleBrokerClusterProcesses(
 
   /**
    * Starts the Apache servers with the given JVM options. They start in parallel, and the broker
-   * retries until ZooKeeper is up.
+   * retries until ZooKeeper is up. In {@link MetadataMode KRaft mode}, starts Apache Kafka 3.9
+   * alone, the only release here that has both KRaft and the old protocol versions.
    */
   public static SingleBrokerClusterProcesses apache(
       ApacheRelease kafkaRelease,
@@ -54,6 +55,18 @@ public record SingleBrokerClusterProcesses(
       List<String> kafkaJvm) {
     int zooKeeperPort = PortAllocator.free();
     int kafkaPort = PortAllocator.free();
+    if (MetadataMode.isKraft()) {
+      Path properties =
+          ApacheServerLauncher.serverProperties(
+              subdirectory(directory, "kafka"),
+              kafkaPort,
+              "127.0.0.1:" + zooKeeperPort,
+              brokerLines);
+      ServerProcess node =
+          KraftStandIn.combined(KraftServer.APACHE_3_9, properties, kafkaPort, kafkaJvm);
+      return new SingleBrokerClusterProcesses(
+          node, node, zooKeeperPort, kafkaPort, node.startTime());
+    }
     long startNanos = System.nanoTime();
     CompletableFuture<ServerProcess> zooKeeperStart =
         CompletableFuture.supplyAsync(
@@ -112,7 +125,7 @@ public record SingleBrokerClusterProcesses(
   /** Starts Castellan with the given JVM options. */
   public static SingleBrokerClusterProcesses castellan(
       Path directory, List<String> brokerLines, List<String> jvm) {
-    if (CastellanProcessLauncher.USE_APACHE) {
+    if (CastellanProcessLauncher.USE_APACHE && MetadataMode.isZooKeeper()) {
       return apache(ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm);
     }
     int zooKeeperPort = PortAllocator.free();

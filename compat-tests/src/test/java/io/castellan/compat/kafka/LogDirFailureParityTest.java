@@ -13,6 +13,7 @@ import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,7 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class LogDirFailureParityTest {
-  private static final String EXPECTED_LOG_ERRORS =
+  static final String EXPECTED_LOG_ERRORS =
       "Log directory is offline|[Pp]artition (is|stays) offline|Cannot serve the partition|A broker"
           + " failed to become leader or follower";
 
@@ -70,6 +71,7 @@ class LogDirFailureParityTest {
    */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
+  @ZooKeeperOnly
   void apacheAndCastellanControllersMoveLeadershipAwayFromFailedLogDir(
       boolean castellanIsController, @TempDir Path root) throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());
