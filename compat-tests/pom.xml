@@ -171,7 +171,7 @@
   </build>
 
   <profiles>
-    <!-- Repeats the TLS tests with the JDK as the only TLS provider. -->
+    <!-- Repeats the TLS tests with the JDK as the only TLS provider, and the Kafka tests in KRaft mode. -->
     <profile>
       <id>full-matrix</id>
       <build>
@@ -194,6 +194,27 @@
                   <reportNameSuffix>jdk-tls</reportNameSuffix>
                   <systemPropertyVariables>
                     <castellan.tls.provider>jdk</castellan.tls.provider>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+              <execution>
+                <id>kraft</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>io.castellan.compat.kafka.*Test</include>
+                    <include>LibrdkafkaBrokerRestartTest</include>
+                    <include>NonJavaKafkaClientsTest</include>
+                    <include>SignedOAuthBearerCompatTest</include>
+                  </includes>
+                  <excludes>
+                    <exclude>*Kraft*</exclude>
+                  </excludes>
+                  <reportNameSuffix>kraft</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <castellan.metadata>kraft</castellan.metadata>
                   </systemPropertyVariables>
                 </configuration>
               </execution>

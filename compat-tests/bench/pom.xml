@@ -88,4 +88,35 @@
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <!-- Repeats the soak test in KRaft mode. -->
+    <profile>
+      <id>full-matrix</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>kraft</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <includes>
+                    <include>SoakTest</include>
+                  </includes>
+                  <reportNameSuffix>kraft</reportNameSuffix>
+                  <systemPropertyVariables>
+                    <castellan.metadata>kraft</castellan.metadata>
+                  </systemPropertyVariables>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

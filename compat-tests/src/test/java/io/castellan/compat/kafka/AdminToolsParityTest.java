@@ -1,16 +1,17 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,7 +21,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Kafka 3.9.2, and compares their output.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+@FullMatrix
 class AdminToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("admin");
   private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();
@@ -67,6 +68,7 @@ class AdminToolsParityTest {
         "KAFKA_0_11_0_3",
         "KAFKA_1_1_1"
       })
+  @ZooKeeperOnly
   void oldReleasesOfConsumerGroupsToolPrintSameOutputOnCastellanAndApacheKafka(
       ApacheRelease release) {
     compare(

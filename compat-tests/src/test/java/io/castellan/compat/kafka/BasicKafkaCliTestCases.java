@@ -8,6 +8,7 @@ import static io.castellan.compat.harness.ApacheCliTool.GET_OFFSETS;
 import static io.castellan.compat.harness.ApacheCliTool.PRODUCER_PERF;
 import static io.castellan.compat.harness.ApacheCliTool.TOPICS;
 
+import io.castellan.compat.harness.MetadataMode;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -38,7 +39,7 @@ final class BasicKafkaCliTestCases {
   static void run(KafkaCliTranscriptRecorder recorder) {
     BasicKafkaCliTestCases scenario = new BasicKafkaCliTestCases(recorder);
     scenario.manageTopics();
-    if (!recorder.release().isAtLeast(3, 0)) {
+    if (!recorder.release().isAtLeast(3, 0) && MetadataMode.isZooKeeper()) {
       scenario.manageTopicsOnZooKeeper();
     }
     scenario.produceAndConsumeEveryCodec();

@@ -3,6 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -59,7 +60,7 @@ class BrokerFailoverTest {
    * too.
    */
   static List<ClusterLayout> layouts() {
-    return CompatibilityMatrix.isFull()
+    return CompatibilityMatrix.isFull() && MetadataMode.isZooKeeper()
         ? List.of(ClusterLayout.values())
         : List.of(ClusterLayout.ALL_CASTELLAN);
   }

@@ -11,6 +11,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ZooKeeper.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class BrokerZooKeeperInteropTest {
   private final int zooKeeperPort = PortAllocator.free();
   private final int kafkaPort = PortAllocator.free();

@@ -12,6 +12,7 @@ import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Produce;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests a Castellan broker as the controller of Apache Kafka brokers. */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class CastellanControllingApacheBrokersTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -14,6 +14,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -103,6 +104,7 @@ class CompactionParityTest {
    */
   @ParameterizedTest
   @ValueSource(strings = {"0.9.0", "0.10.2"})
+  @ZooKeeperOnly
   void compactionOfOldMessageFormatMatchesApacheKafka(String format, @TempDir Path root)
       throws Exception {
     Assumptions.assumeTrue(CompatibilityMatrix.isFull());

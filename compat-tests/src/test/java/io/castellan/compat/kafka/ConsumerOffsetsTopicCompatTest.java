@@ -7,10 +7,11 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,6 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,7 +35,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * support.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
+@ZooKeeperOnly
 class ConsumerOffsetsTopicCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final String TOPIC = "t";
@@ -52,10 +53,6 @@ class ConsumerOffsetsTopicCompatTest {
           "share.coordinator.state.topic.num.partitions=3",
           "group.consumer.min.heartbeat.interval.ms=300",
           "group.consumer.heartbeat.interval.ms=300");
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   static List<ApacheRelease> releases() {
     return List.of(ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2);

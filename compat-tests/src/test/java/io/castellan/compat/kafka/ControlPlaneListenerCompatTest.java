@@ -17,6 +17,7 @@ import io.castellan.compat.harness.KafkaRequestRecorder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * listener in {@code listeners} before any broker sets {@code control.plane.listener.name}.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class ControlPlaneListenerCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_9_2;

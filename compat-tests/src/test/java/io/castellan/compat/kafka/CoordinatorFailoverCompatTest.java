@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -48,7 +49,9 @@ class CoordinatorFailoverCompatTest {
    * Mixed clusters run only with {@code castellan.matrix=full}.
    */
   static List<String> layouts() {
-    return CompatibilityMatrix.isFull() ? List.of("OOO", "OSO", "SOS") : List.of("OOO");
+    return CompatibilityMatrix.isFull() && MetadataMode.isZooKeeper()
+        ? List.of("OOO", "OSO", "SOS")
+        : List.of("OOO");
   }
 
   @ParameterizedTest

@@ -7,12 +7,13 @@ import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -21,7 +22,6 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -33,7 +33,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * listeners with the tests in the server module.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
+@ZooKeeperOnly
 class DynamicListenersParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("listeners");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -47,10 +48,6 @@ class DynamicListenersParityTest {
   /** Starts a broker, or restarts it on the same directory. */
   private interface BrokerStarter {
     ServerProcess start(Path directory, int port, String connect);
-  }
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
   }
 
   @AfterAll

@@ -15,6 +15,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * each decrypt what the other wrote, and key stores can be replaced on a running broker.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class EncryptedConfigCompatTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("passwords");
   private static final Duration TIMEOUT = Duration.ofSeconds(60);

@@ -3,6 +3,7 @@ package io.castellan.compat.kafka;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import java.io.File;
@@ -24,6 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class FaultInjectionKafkaCluster implements AutoCloseable {
   static final int BROKERS = 3;
 
+  private static final String MIN_ISR = "min.insync.replicas=2";
   private static final List<String> BROKER_CONFIG =
       List.of(
           "zookeeper.session.timeout.ms=6000",
@@ -31,7 +33,7 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
           "replica.socket.timeout.ms=3000",
           "replica.fetch.wait.max.ms=500",
           "controller.socket.timeout.ms=3000",
-          "min.insync.replicas=2",
+          MIN_ISR,
           "offsets.topic.replication.factor=3",
           "transaction.state.log.replication.factor=3",
           "transaction.state.log.min.isr=2",
@@ -142,8 +144,9 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
   /** Starts ZooKeeper on its existing data unless it is already running. */
   void startZooKeeper() {
     if (zooKeeper == null) {
-      zooKeeper =
-          CastellanProcessLauncher.zooKeeper(directory, zooKeeperPort, "minSessionTimeout=1000");
+      // A KRaft controller keeps its own minimum ISR, which the brokers then follow.
+      String setting = MetadataMode.isKraft() ? MIN_ISR : "minSessionTimeout=1000";
+      zooKeeper = CastellanProcessLauncher.zooKeeper(directory, zooKeeperPort, setting);
     }
   }
 

@@ -9,14 +9,14 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -28,16 +28,13 @@ import org.junit.jupiter.params.provider.MethodSource;
  * is finalized. Runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
+@ZooKeeperOnly
 class FinalizedFeatureCompatTest {
   private static final String FEATURE = "--feature transaction.version";
 
   static List<ApacheRelease> releases() {
     return List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2);
-  }
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
   }
 
   @ParameterizedTest

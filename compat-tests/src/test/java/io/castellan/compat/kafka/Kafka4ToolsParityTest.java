@@ -1,6 +1,7 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
@@ -11,7 +12,6 @@ import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * their output.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+@FullMatrix
 class Kafka4ToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("new-tools");
   private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();

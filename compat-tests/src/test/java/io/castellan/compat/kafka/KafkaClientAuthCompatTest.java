@@ -14,6 +14,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
@@ -238,7 +239,10 @@ class KafkaClientAuthCompatTest {
   void aclsControlTopicAccess() throws IOException {
     String config = clientConfigFile("SASL_PLAINTEXT", login("PLAIN", "bob", "secret"));
     String broker = "--bootstrap-server 127.0.0.1:" + PLAINTEXT;
-    String zooKeeper = "--authorizer-properties zookeeper.connect=127.0.0.1:" + ZOOKEEPER;
+    String zooKeeper =
+        MetadataMode.isKraft()
+            ? broker
+            : "--authorizer-properties zookeeper.connect=127.0.0.1:" + ZOOKEEPER;
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.KAFKA_3_9_2);
         ApacheCliToolRunner oldTools = new ApacheCliToolRunner(ApacheRelease.KAFKA_2_7_2)) {
       CliToolResult created =

@@ -12,6 +12,7 @@ import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -185,6 +186,7 @@ class KafkaClientVersionMatrixTest {
   }
 
   @Test
+  @ZooKeeperOnly
   void kafka08ConsumerResumesFromOffsetsStoredInKafka() {
     try (ApacheCliToolRunner runner =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_0_8_2_2)) {

@@ -1,6 +1,6 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import java.nio.file.Path;
@@ -11,7 +11,6 @@ import java.util.Random;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -21,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * default build skips this test and relies on {@link BrokerFailoverTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
 class KafkaClusterChaosTest {
   private static final Duration TEST_DURATION =
       Duration.ofSeconds(Integer.getInteger("castellan.seconds", 600));
@@ -43,10 +42,6 @@ class KafkaClusterChaosTest {
     RESPONSES_DROPPED,
     ZOOKEEPER_UNREACHABLE,
     KILL_ZOOKEEPER
-  }
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
   }
 
   @Test

@@ -4,6 +4,7 @@ import static io.castellan.compat.harness.ApacheCliTool.CONFIGS;
 import static io.castellan.compat.harness.ApacheCliTool.FEATURES;
 import static io.castellan.compat.harness.ApacheCliTool.TOPICS;
 
+import io.castellan.compat.harness.MetadataMode;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -37,7 +38,7 @@ final class KafkaConfigsCliTestCases {
     scenario.alterBrokerConfigsWithProvider(providerDirectory);
     scenario.updateUnknownFeatures();
     scenario.alterTopicConfigs();
-    if (!recorder.release().isAtLeast(3, 0)) {
+    if (!recorder.release().isAtLeast(3, 0) && MetadataMode.isZooKeeper()) {
       scenario.alterQuotasThroughZooKeeper();
     }
   }

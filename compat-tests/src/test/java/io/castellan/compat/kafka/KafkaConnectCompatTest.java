@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -19,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -30,7 +29,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * broker are killed. It takes minutes, so it runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
 class KafkaConnectCompatTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String TOPIC = "lines";
@@ -43,10 +42,6 @@ class KafkaConnectCompatTest {
   private Path sourceFile = Path.of("");
   private Path sinkFile = Path.of("");
   private int written;
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   @BeforeEach
   void makeDirectories(@TempDir Path temporary) throws IOException {

@@ -12,10 +12,12 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +25,6 @@ import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -35,6 +36,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * directions with the same records and committed offsets.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class KafkaDataDirCompatTest {
   private static final List<String> TOPICS =
       List.of("plain", "gzipped", "lz4-ed", "zstd-ed", "snappy-ed");
@@ -105,7 +107,7 @@ class KafkaDataDirCompatTest {
    * broker must start despite partial writes, and must have every acknowledged record.
    */
   @Test
-  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
+  @FullMatrix
   void castellanAndApacheRecoverEachOthersDataDirsAfterUncleanShutdown(@TempDir Path directory) {
     createTopics(SingleBrokerClusterProcesses::apache, directory);
     String written = fillAndKill(SingleBrokerClusterProcesses::apache, directory);
@@ -163,7 +165,7 @@ class KafkaDataDirCompatTest {
    * message format v1, so Castellan must be able to load them.
    */
   @Test
-  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
+  @FullMatrix
   void loadsCommittedOffsetsStoredInMessageFormatV1(@TempDir Path directory) {
     List<String> old =
         List.of("inter.broker.protocol.version=0.10.2", "log.message.format.version=0.10.2");

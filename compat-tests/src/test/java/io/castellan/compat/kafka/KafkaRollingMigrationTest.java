@@ -5,6 +5,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
  * back again, while producers keep writing.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class KafkaRollingMigrationTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
   private static final int BROKERS = 3;

@@ -11,9 +11,11 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
@@ -26,7 +28,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
  * their znodes to a file of the same name in {@code target}.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class KafkaZnodeLayoutParityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_9_2;
@@ -82,7 +84,7 @@ class KafkaZnodeLayoutParityTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+  @FullMatrix
   void apacheKafkaWritesExpectedZnodes(@TempDir Path directory) throws Exception {
     List<String> apache = dumpZnodes(directory, true);
     Files.write(Path.of("target", RECORDING_FILE), apache);

@@ -11,17 +11,18 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.EmbeddedKdc;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,7 +31,8 @@ import org.junit.jupiter.api.io.TempDir;
  * Apache ZooKeeper, and from clients to the brokers.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
+@FullMatrix
+@ZooKeeperOnly
 class KerberizedClusterTest {
   private static final List<String> MESSAGES = List.of("one", "two", "three");
 

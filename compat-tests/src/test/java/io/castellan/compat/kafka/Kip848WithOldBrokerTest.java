@@ -9,6 +9,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests a cluster with a broker that is too old to read the coordinator records of KIP-848 groups.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class Kip848WithOldBrokerTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

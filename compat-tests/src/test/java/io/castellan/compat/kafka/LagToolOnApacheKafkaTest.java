@@ -9,6 +9,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** Tests that {@code castellan lag} also works against Apache Kafka brokers. */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class LagToolOnApacheKafkaTest {
   static List<ApacheRelease> releases() {
     return CompatibilityMatrix.isFull()

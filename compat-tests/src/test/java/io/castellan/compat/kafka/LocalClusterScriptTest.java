@@ -13,6 +13,7 @@ import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
 import java.io.IOException;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @EnabledOnOs({OS.LINUX, OS.MAC})
+@ZooKeeperOnly
 class LocalClusterScriptTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int ZOOKEEPER = 2181;

@@ -8,6 +8,7 @@ import io.castellan.compat.client.DeterministicBatchProducer;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
@@ -28,7 +29,6 @@ import java.util.stream.Stream;
 import net.jpountz.lz4.LZ4Factory;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,7 +41,7 @@ import org.xerial.snappy.Snappy;
  * sent, or recompresses.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+@FullMatrix
 class LogSegmentBytesParityTest {
   private static final long TIMESTAMP = 1_700_000_000_000L;
   private static final List<String> CODECS = List.of("none", "gzip", "snappy", "lz4", "zstd");

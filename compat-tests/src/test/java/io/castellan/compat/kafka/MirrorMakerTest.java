@@ -6,7 +6,7 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
@@ -20,7 +20,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -31,15 +30,11 @@ import org.junit.jupiter.params.provider.MethodSource;
  * cluster. It takes minutes, so it runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
 class MirrorMakerTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int PARTITIONS = 3;
   private static final int RECORDS = 3_000;
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   /**
    * MirrorMaker 2 must copy each topic and its consumer group offsets to the other cluster. The

@@ -9,6 +9,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * cluster, exits at startup without affecting the cluster.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class MisconfiguredBrokerTest {
   private static final List<String> BROKER_CONFIG = List.of("offsets.topic.num.partitions=1");
 

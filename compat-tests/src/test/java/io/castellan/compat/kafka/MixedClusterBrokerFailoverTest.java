@@ -6,10 +6,11 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -21,7 +22,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,7 +36,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * {@link CastellanControllingApacheBrokersTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
+@ZooKeeperOnly
 class MixedClusterBrokerFailoverTest {
   private static final long RECORDS_PER_STEP = 200;
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -69,10 +70,6 @@ class MixedClusterBrokerFailoverTest {
           ? cluster.startCastellan(id)
           : cluster.startApache(id, apacheRelease);
     }
-  }
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
   }
 
   static List<ClusterLayout> layouts() {

@@ -5,16 +5,16 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,7 +29,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * <p>The default build skips this slow test and relies on {@link TransactionStateTopicCompatTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
+@ZooKeeperOnly
 class PreparedTxnCoordinatorFailoverTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -38,10 +39,6 @@ class PreparedTxnCoordinatorFailoverTest {
           "zookeeper.session.timeout.ms=6000",
           "auto.leader.rebalance.enable=false",
           "transaction.state.log.num.partitions=1");
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   static List<ApacheRelease> releases() {
     return List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1, ApacheRelease.KAFKA_3_9_2);

@@ -5,13 +5,14 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliTranscriptAssertions;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
@@ -20,7 +21,8 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * the machine.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+@FullMatrix
+@ZooKeeperOnly
 class ReassignmentToolsParityTest {
   /**
    * The Kafka releases whose tools are tested: 2.7.2, the last whose tools also support {@code

@@ -9,6 +9,7 @@ import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * broker.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class ReplicaInApacheClusterTest {
   /**
    * The release and config of the Apache Kafka brokers in the test cluster.

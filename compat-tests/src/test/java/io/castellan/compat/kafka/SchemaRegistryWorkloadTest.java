@@ -8,7 +8,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -23,7 +23,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * may be lost. Runs only with {@code castellan.matrix=full}.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
 class SchemaRegistryWorkloadTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int ENTRIES = 40;
@@ -52,10 +51,6 @@ class SchemaRegistryWorkloadTest {
   private final List<ServerProcess> writers = new ArrayList<>();
 
   @TempDir Path directory;
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   @Test
   void schemaRegistryWorkloadLosesNoRecordWhenWriterOrBrokerIsKilled() throws Exception {

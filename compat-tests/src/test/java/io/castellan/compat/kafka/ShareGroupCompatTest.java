@@ -10,6 +10,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -19,7 +20,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -64,7 +64,7 @@ class ShareGroupCompatTest {
   }
 
   @Test
-  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
+  @FullMatrix
   void apacheKafkaProducesExpectedShareGroupOutput() throws Exception {
     int port = PortAllocator.free();
     try (ServerProcess server =

@@ -4,13 +4,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.ShareGroupDeadLetterPrinter;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -74,7 +74,7 @@ class ShareGroupDeadLetterParityTest {
   }
 
   @Test
-  @EnabledIf("io.castellan.compat.harness.CompatibilityMatrix#isFull")
+  @FullMatrix
   void apacheKafkaWritesExpectedDeadLetterRecords(@TempDir Path directory) {
     try (SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.kraft(

@@ -11,6 +11,7 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -27,6 +28,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * that the previous one left open.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class TransactionStateTopicCompatTest {
   private static final String TOPIC = "t";
   private static final String TOOL = "org.apache.kafka.tools.TransactionsCommand";

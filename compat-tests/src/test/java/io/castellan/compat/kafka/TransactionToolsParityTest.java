@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.TransactionTestDataWriter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -14,7 +15,6 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * releases on Castellan and on Apache Kafka 3.9.2.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+@FullMatrix
 class TransactionToolsParityTest {
   private static final String TOKENS_EXCEPT_TIMESTAMPS = "(?<!\\S)(?!\\d{13})\\S+";
 

@@ -6,6 +6,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsembleProcesses;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * and later pauses them with their connections open.
  */
 @ExtendWith(ProcessLeakCheck.class)
+@ZooKeeperOnly
 class ZooKeeperQuorumLossTest {
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 3;

@@ -3,6 +3,8 @@ package io.castellan.compat.soak;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerLogErrorScanner;
 import io.castellan.compat.harness.ServerProcess;
@@ -25,6 +27,7 @@ import org.apache.zookeeper.client.ZKClientConfig;
 /**
  * Three Castellan nodes, each a ZooKeeper server and a broker in its own network namespace. They
  * also serve AMQP. Its clients use plaintext; all other traffic uses TLS with client certificates.
+ * In {@link MetadataMode KRaft mode}, a controller takes the place of each ZooKeeper server.
  */
 final class SoakCluster implements AutoCloseable {
   static final List<Integer> NODE_IDS = List.of(1, 2, 3);
@@ -103,16 +106,14 @@ final class SoakCluster implements AutoCloseable {
             List.of(
                 "broker.id=" + id,
                 "log.dirs=kafka",
-                "listeners=CLIENT://node" + id + ":9092,INTERNAL://node" + id + ":9093",
-                "listener.security.protocol.map=CLIENT:SSL,INTERNAL:SSL",
+                "listener.security.protocol.map=CLIENT:SSL,INTERNAL:SSL,CONTROLLER:SSL",
                 "inter.broker.listener.name=INTERNAL",
                 "ssl.client.auth=required",
-                "zookeeper.connect=" + addresses(2181),
                 "auto.create.topics.enable=false",
                 "min.insync.replicas=2",
                 "group.initial.rebalance.delay.ms=0",
                 // Keep these timeouts short, so that some injected faults last longer than they do.
-                "zookeeper.session.timeout.ms=8000",
+                (MetadataMode.isKraft() ? "broker" : "zookeeper") + ".session.timeout.ms=8000",
                 "replica.lag.time.max.ms=10000",
                 // Make leadership return to each node, and retention and compaction run many times.
                 "leader.imbalance.check.interval.seconds=20",
@@ -122,6 +123,24 @@ final class SoakCluster implements AutoCloseable {
                 "offsets.topic.segment.bytes=1048576",
                 "transaction.state.log.num.partitions=3",
                 "transaction.state.log.segment.bytes=1048576"));
+    String listeners = "listeners=CLIENT://node" + id + ":9092,INTERNAL://node" + id + ":9093";
+    if (MetadataMode.isKraft()) {
+      lines.addAll(
+          List.of(
+              listeners + ",CONTROLLER://node" + id + ":9094",
+              "process.roles=broker,controller",
+              "node.id=" + id,
+              "cluster.id=" + KraftCluster.CLUSTER_ID,
+              "controller.listener.names=CONTROLLER",
+              "controller.quorum.voters="
+                  + NODE_IDS.stream()
+                      .map(voter -> voter + "@node" + voter + ":9094")
+                      .collect(Collectors.joining(",")),
+              // Make each node write many snapshots.
+              "metadata.log.max.record.bytes.between.snapshots=8192"));
+    } else {
+      lines.addAll(List.of(listeners, "zookeeper.connect=" + addresses(2181)));
+    }
     kafkaStores().forEach((key, value) -> lines.add(key + "=" + value));
     return lines;
   }
@@ -208,24 +227,18 @@ final class SoakCluster implements AutoCloseable {
         System.getProperty(
             "castellan.command",
             CastellanProcessLauncher.home().resolve("bin/castellan").toString());
+    List<String> command =
+        new ArrayList<>(List.of("ip", "netns", "exec", namespace(id), script, "run", "--amqp"));
+    command.addAll(
+        List.of("--server-properties", "server.properties", "--rabbitmq-conf", "rabbitmq.conf"));
+    if (MetadataMode.isZooKeeper()) {
+      command.addAll(List.of("--zoo-cfg", "zoo.cfg"));
+    }
     nodes.put(
         id,
         ServerProcess.start(
             "node " + id,
-            List.of(
-                "ip",
-                "netns",
-                "exec",
-                namespace(id),
-                script,
-                "run",
-                "--zoo-cfg",
-                "zoo.cfg",
-                "--server-properties",
-                "server.properties",
-                "--amqp",
-                "--rabbitmq-conf",
-                "rabbitmq.conf"),
+            command,
             directory(id),
             Map.of(
                 "HOME",

@@ -4,6 +4,7 @@ import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.deployment.SimulatedContainerNetwork;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.JavaCommandBuilder;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -64,6 +65,9 @@ public final class SoakLauncher {
       }
       List<String> jvmOptions = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
       jvmOptions.addAll(ApacheRelease.KAFKA_4_4_0.jvmFlags("WARN"));
+      if (MetadataMode.isKraft()) {
+        jvmOptions.add("-Dcastellan.metadata=kraft");
+      }
       String script = System.getProperty("castellan.command");
       if (script != null) {
         jvmOptions.add("-Dcastellan.command=" + script);

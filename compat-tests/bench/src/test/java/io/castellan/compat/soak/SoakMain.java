@@ -1,5 +1,6 @@
 package io.castellan.compat.soak;
 
+import io.castellan.compat.harness.MetadataMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +30,7 @@ final class SoakMain {
   private final SoakCluster cluster;
   private final List<ProducerWorkload> producers = new ArrayList<>();
   private final List<ConsumerWorkload> consumers = new ArrayList<>();
-  private final ZooKeeperWorkload zooKeeperWriter;
+
   private final List<AmqpWorkload> amqpClients =
       List.of(new AmqpWorkload("classic"), new AmqpWorkload("quorum"));
   private final List<SoakClientWorkload> workloads = new ArrayList<>();
@@ -48,10 +49,12 @@ final class SoakMain {
     for (ConsumerWorkload.Mode mode : ConsumerWorkload.Mode.values()) {
       consumers.add(new ConsumerWorkload(cluster, mode));
     }
-    zooKeeperWriter = new ZooKeeperWorkload(cluster);
+
     workloads.addAll(producers);
     workloads.addAll(consumers);
-    workloads.add(zooKeeperWriter);
+    if (MetadataMode.isZooKeeper()) {
+      workloads.add(new ZooKeeperWorkload(cluster));
+    }
     workloads.addAll(amqpClients);
   }
 
@@ -154,9 +157,9 @@ final class SoakMain {
   }
 
   private void stopAndVerifyWorkloads() {
-    producers.forEach(SoakClientWorkload::stop);
-    zooKeeperWriter.stop();
-    amqpClients.forEach(SoakClientWorkload::stop);
+    workloads.stream()
+        .filter(workload -> !consumers.contains(workload))
+        .forEach(SoakClientWorkload::stop);
     for (ConsumerWorkload consumer : consumers) {
       producers.forEach(consumer::verifyAllReceived);
     }
