@@ -86,6 +86,16 @@ enum BenchmarkPhase {
   ENSEMBLE(run -> new ZkEnsembleBenchmark(run.loadGenerator()).measureUnderLoad(run::add)),
   /** Measures the time to elect a new leader in a three-server ZooKeeper ensemble. */
   ELECTION(run -> run.add(ZkEnsembleBenchmark.measureElections())),
+  /** Runs the four KRAFT_ phases below. */
+  KRAFT(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
+  /** Measures a combined KRaft node's startup, and its memory at rest. */
+  KRAFT_START(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
+  /** Measures the time from killing the active controller of three until a metadata write. */
+  KRAFT_FAILOVER(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
+  /** Measures the creation of 10,000 partitions, until each has accepted a record. */
+  KRAFT_PARTITIONS(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
+  /** Measures the CPU time of producing and consuming, also against ZooKeeper mode. */
+  KRAFT_DATA(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
   /** Compares start-up, memory and PerfTest's loads with RabbitMQ, which must be installed. */
   AMQP(AmqpBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures ten million queued messages, and 10,000 queues. */
@@ -144,6 +154,8 @@ enum BenchmarkPhase {
             brokers.run(run.options().phases());
           }
         };
+
+    static final Runner KRAFT = KraftBenchmark::measure;
 
     static final Runner COORDINATORS =
         run -> {

@@ -1,0 +1,297 @@
+package io.castellan.compat.bench;
+
+import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
+import static io.castellan.compat.harness.KraftServer.CASTELLAN;
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.compat.harness.ApacheServerLauncher;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.KafkaRequests;
+import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.KraftCluster.Roles;
+import io.castellan.compat.harness.KraftCluster.Voters;
+import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.compat.harness.TempServerDirectories;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/**
+ * Compares Castellan with Apache Kafka 4.4.0, both in KRaft mode and with their default configs.
+ */
+final class KraftBenchmark {
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final Duration IDLE_PERIOD = Duration.ofSeconds(8);
+
+  private static final int STARTS = 3;
+  private static final int KILLS = 5;
+  private static final int PARTITIONS = Integer.getInteger("castellan.bench.partitions", 10_000);
+
+  /** Apache's controller refuses a request for 10,000 partitions. */
+  private static final int PARTITIONS_PER_TOPIC = 1_000;
+
+  private static final int RECORDS = 400_000;
+  private static final int PRODUCE_ROUNDS = 5;
+  private static final int CONSUME_ROUNDS = 8;
+
+  private KraftBenchmark() {}
+
+  /** Runs the selected KRaft phases. */
+  static void measure(BenchmarkRun run) {
+    Predicate<BenchmarkPhase> selected =
+        phase -> !Collections.disjoint(run.options().phases(), Set.of(phase, BenchmarkPhase.KRAFT));
+    if (selected.test(BenchmarkPhase.KRAFT_START)) {
+      measureStart(run);
+    }
+    if (selected.test(BenchmarkPhase.KRAFT_FAILOVER)) {
+      run.add(
+          new BenchmarkResult(
+              "KRaft: controller failover, s",
+              failoverSeconds(APACHE_4_4),
+              failoverSeconds(CASTELLAN)));
+    }
+    if (selected.test(BenchmarkPhase.KRAFT_PARTITIONS)) {
+      run.add(
+          new BenchmarkResult(
+              String.format(Locale.ROOT, "KRaft: creation of %,d partitions, s", PARTITIONS),
+              creationSeconds(APACHE_4_4),
+              creationSeconds(CASTELLAN)));
+    }
+    if (selected.test(BenchmarkPhase.KRAFT_DATA)) {
+      measureDataPath(run);
+    }
+  }
+
+  /** Takes the best of several alternating starts, because noise only adds time. */
+  private static void measureStart(BenchmarkRun run) {
+    Map<KraftServer, Double> seconds = new EnumMap<>(KraftServer.class);
+    Map<KraftServer, Double> mib = new EnumMap<>(KraftServer.class);
+    for (int start = 1; start <= STARTS; start++) {
+      for (KraftServer server : List.of(APACHE_4_4, CASTELLAN)) {
+        try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
+            KraftCluster cluster = singleNode(workspace, server)) {
+          seconds.merge(server, BenchmarkTarget.seconds(cluster.process(1).startTime()), Math::min);
+          if (start == STARTS) {
+            BenchmarkMain.sleep(IDLE_PERIOD);
+            mib.put(server, target(server, cluster).residentMib());
+          }
+        }
+      }
+    }
+    run.add(row("KRaft: startup, s", seconds));
+    run.add(row("KRaft: resident memory when idle, MiB", mib));
+  }
+
+  private static BenchmarkResult row(String label, Map<KraftServer, Double> values) {
+    return new BenchmarkResult(
+        label, requireNonNull(values.get(APACHE_4_4)), requireNonNull(values.get(CASTELLAN)));
+  }
+
+  /** Returns the median time from killing the active controller until a broker creates a topic. */
+  private static double failoverSeconds(KraftServer server) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
+        KraftCluster cluster =
+            cluster(workspace).add(Roles.CONTROLLER, 2, 3, 4).add(Roles.BROKER, 1)) {
+      start(cluster, server);
+      double[] seconds = new double[KILLS];
+      for (int kill = 0; kill < KILLS; kill++) {
+        createTopic(cluster, "before-" + kill, 1);
+        cluster.awaitCaughtUp();
+        int leader = cluster.leader();
+        long startNanos = System.nanoTime();
+        cluster.kill(leader);
+        createTopic(cluster, "after-" + kill, 1);
+        seconds[kill] = (System.nanoTime() - startNanos) / 1e9;
+        cluster.start(server, leader);
+      }
+      System.err.println("Failovers of " + server + ", s: " + Arrays.toString(seconds));
+      Arrays.sort(seconds);
+      return seconds[KILLS / 2];
+    }
+  }
+
+  /** Returns the time from the first request until every new partition has accepted a record. */
+  private static double creationSeconds(KraftServer server) {
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
+        KraftCluster cluster = singleNode(workspace, server)) {
+      createTopic(cluster, "warm-up", 1);
+      writeToAll(cluster, "warm-up", 1);
+      int topics = Math.max(1, PARTITIONS / PARTITIONS_PER_TOPIC);
+      long startNanos = System.nanoTime();
+      for (int topic = 0; topic < topics; topic++) {
+        createTopic(cluster, "many-" + topic, PARTITIONS / topics);
+      }
+      for (int topic = 0; topic < topics; topic++) {
+        writeToAll(cluster, "many-" + topic, PARTITIONS / topics);
+      }
+      return (System.nanoTime() - startNanos) / 1e9;
+    }
+  }
+
+  /** Compares Castellan's CPU time with Apache's, and with its own in ZooKeeper mode. */
+  private static void measureDataPath(BenchmarkRun run) {
+    BenchmarkLoadGenerator load = run.loadGenerator();
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-kraft");
+        KraftCluster apache = singleNode(workspace, APACHE_4_4);
+        KraftCluster castellan = singleNode(workspace, CASTELLAN);
+        SingleBrokerClusterProcesses zooKeeperMode = BenchmarkMain.startCastellan(workspace)) {
+      List<BenchmarkTarget> targets =
+          List.of(
+              target(APACHE_4_4, apache),
+              new BenchmarkTarget("ZooKeeper mode", zooKeeperMode),
+              target(CASTELLAN, castellan));
+      Path payload =
+          ApacheServerLauncher.write(
+              workspace.directory("payload").resolve("record"),
+              List.of("x".repeat(BenchmarkLoadGenerator.RECORD_SIZE)));
+      targets.forEach(target -> BenchmarkMain.requireSuccess(load.createTopic(target, "t")));
+      compareCpu(
+          run,
+          "produce",
+          PRODUCE_ROUNDS,
+          targets,
+          target -> load.produceLines(target, "t", RECORDS, payload));
+      compareCpu(
+          run, "consume", CONSUME_ROUNDS, targets, target -> load.consume(target, "t", RECORDS));
+      // A clean shutdown would flush gigabytes that are about to be deleted.
+      zooKeeperMode.kafka().kill();
+    }
+  }
+
+  /** Gives the load to each target in turn, and takes each one's best round. */
+  private static void compareCpu(
+      BenchmarkRun run,
+      String name,
+      int rounds,
+      List<BenchmarkTarget> targets,
+      Function<BenchmarkTarget, CliToolResult> load) {
+    double gigabytes = (double) RECORDS * BenchmarkLoadGenerator.RECORD_SIZE / 1e9;
+    double[] best = new double[targets.size()];
+    Arrays.fill(best, Double.MAX_VALUE);
+    for (int round = 0; round < rounds; round++) {
+      for (int i = 0; i < best.length; i++) {
+        BenchmarkTarget target = targets.get(i);
+        best[i] = Math.min(best[i], target.cpuSeconds(() -> load.apply(target)) / gigabytes);
+      }
+    }
+    String label = "KRaft: " + name + ", CPU s/GB";
+    run.add(new BenchmarkResult(label, best[0], best[2]));
+    run.add(new BenchmarkResult(label + " [ZooKeeper mode]", best[1], best[2]));
+  }
+
+  private static KraftCluster cluster(TempServerDirectories workspace) {
+    return new KraftCluster(workspace.directory("cluster"), Voters.STATIC, List.of());
+  }
+
+  private static KraftCluster singleNode(TempServerDirectories workspace, KraftServer server) {
+    KraftCluster cluster = cluster(workspace).add(Roles.COMBINED, 1);
+    start(cluster, server);
+    return cluster;
+  }
+
+  private static void start(KraftCluster cluster, KraftServer server) {
+    cluster.useJvmOptions(server == CASTELLAN ? List.of() : BenchmarkMain.KAFKA_JVM);
+    cluster.format(server);
+    cluster.startAll(server);
+  }
+
+  private static BenchmarkTarget target(KraftServer server, KraftCluster cluster) {
+    ServerProcess node = cluster.process(1);
+    return new BenchmarkTarget(
+        server.name(),
+        new SingleBrokerClusterProcesses(
+            node, node, cluster.controllerPort(1), cluster.port(1), node.startTime()));
+  }
+
+  /** Repeats the request until the controller has committed the topic. */
+  private static void createTopic(KraftCluster cluster, String name, int partitions) {
+    CreateTopicsRequestData request =
+        new CreateTopicsRequestData().setTimeoutMs((int) TIMEOUT.toMillis());
+    request
+        .topics()
+        .add(
+            new CreatableTopic()
+                .setName(name)
+                .setNumPartitions(partitions)
+                .setReplicationFactor((short) 1));
+    Await.until(
+        "the creation of " + name,
+        TIMEOUT,
+        () -> {
+          Errors error =
+              Errors.forCode(
+                  KafkaRequests.send(
+                          cluster.port(1), request, 4, CreateTopicsResponseData.class, TIMEOUT)
+                      .topics()
+                      .find(name)
+                      .errorCode());
+          return error == Errors.NONE || error == Errors.TOPIC_ALREADY_EXISTS;
+        });
+  }
+
+  /** Sends one record to each partition, again and again to those that refuse it. */
+  private static void writeToAll(KraftCluster cluster, String topic, int partitions) {
+    Set<Integer> remaining =
+        IntStream.range(0, partitions).boxed().collect(Collectors.toCollection(TreeSet::new));
+    MemoryRecords record =
+        MemoryRecords.withRecords(
+            Compression.NONE, new SimpleRecord(System.currentTimeMillis(), new byte[1]));
+    Predicate<Collection<Integer>> write =
+        indexes -> {
+          TopicProduceData data = new TopicProduceData().setName(topic);
+          indexes.forEach(
+              index ->
+                  data.partitionData()
+                      .add(new PartitionProduceData().setIndex(index).setRecords(record)));
+          ProduceRequestData request =
+              new ProduceRequestData().setAcks((short) -1).setTimeoutMs((int) TIMEOUT.toMillis());
+          request.topicData().add(data);
+          try {
+            KafkaRequests.send(cluster.port(1), request, 9, ProduceResponseData.class, TIMEOUT)
+                .responses()
+                .stream()
+                .flatMap(response -> response.partitionResponses().stream())
+                .filter(partition -> partition.errorCode() == Errors.NONE.code())
+                .forEach(partition -> remaining.remove(partition.index()));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+          return Collections.disjoint(remaining, indexes);
+        };
+    // One partition is asked until it is ready, so that the waiting costs the broker little.
+    Await.until(
+        "a write to every partition of " + topic,
+        TIMEOUT,
+        () ->
+            write.test(List.of(remaining.iterator().next()))
+                && (remaining.isEmpty() || write.test(List.copyOf(remaining))));
+  }
+}
