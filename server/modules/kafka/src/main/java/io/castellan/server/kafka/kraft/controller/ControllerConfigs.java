@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.kraft.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.metadata.ClearElrRecord;
 import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateBudget.Scope;
@@ -11,7 +10,6 @@ import io.castellan.server.kafka.kraft.image.ImageConfigs;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.metadata.MetadataSize;
 import io.castellan.server.lane.Lane;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -81,13 +79,9 @@ final class ControllerConfigs extends ImageConfigs {
       return;
     }
     reserved.add(Math.max(0, growth));
-    List<MetadataRecord> records = new ArrayList<>(EntityConfigs.records(path, before, after));
-    boolean isTopic = path.startsWith("topics/");
-    if (writer.latest().hasElr()
-        && (isTopic || path.equals(ElectionConfig.CLUSTER))
-        && differs(before, after, ElectionConfig.MIN_ISR)) {
-      // With a lower minimum the high watermark advances without the replicas that were eligible.
-      records.add(new ClearElrRecord(isTopic ? path.substring(path.indexOf('/') + 1) : ""));
+    List<MetadataRecord> records = EntityConfigs.records(path, before, after);
+    if (differs(before, after, ElectionConfig.MIN_ISR)) {
+      replication.updateEligibleReplicas(records);
     }
     writer.write(
         records,

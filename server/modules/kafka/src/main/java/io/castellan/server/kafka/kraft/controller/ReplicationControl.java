@@ -144,6 +144,18 @@ final class ReplicationControl implements ActiveController {
     writer.append(List.of(recordAtOffset.apply(writer.nextOffset())));
   }
 
+  /**
+   * Prepares for a change of {@code min.insync.replicas}, after which a high watermark may advance
+   * without the eligible replicas. Apache Kafka clears them all, which leaves an offline partition
+   * without any candidate.
+   */
+  void updateEligibleReplicas(List<MetadataRecord> configChange) {
+    update(
+        writer.latest().with(configChange, writer.nextOffset()),
+        partition -> !partition.details().eligible().isEmpty(),
+        change -> {});
+  }
+
   /** Elects a leader wherever one is missing and can be found. */
   void electMissingLeaders() {
     update(

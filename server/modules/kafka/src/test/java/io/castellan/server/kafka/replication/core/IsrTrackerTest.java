@@ -22,6 +22,25 @@ class IsrTrackerTest {
   }
 
   @Test
+  void aFollowerThatTheControllerRemovesWithinTheEpochNoLongerHoldsBackTheHighWatermark() {
+    IsrTracker leader = new IsrTracker(1, 30_000, IsrEligibilityChecker.ALLOW_ALL);
+    leader.becomeLeader(
+        new InitialLeaderPartitionState(0, 0, List.of(1, 2, 3), List.of(1, 2, 3), 0), 5, 0);
+    leader.onFetch(2, 5, 0, -1, 5, 1);
+    leader.onFetch(3, 5, 0, -1, 5, 1);
+    leader.onFetch(2, 9, 0, -1, 9, 2);
+    assertEquals(5, leader.highWatermark(5, 9, 2, 3));
+
+    leader.amend(List.of(1, 2, 3), List.of(1, 2), 1, 9, 3);
+    assertEquals(9, leader.highWatermark(5, 9, 2, 3));
+
+    // The log may deliver a state after the response to a later change.
+    leader.onCommitted(0, List.of(1, 2, 3), 2);
+    leader.amend(List.of(1, 2, 3), List.of(1, 2), 1, 9, 4);
+    assertEquals(List.of(1, 2, 3), leader.isr());
+  }
+
+  @Test
   void highWatermarkWaitsForReplicaThatIsBeingAddedToIsr() {
     tracker.onFetch(2, 10, 0, -1, 20, NOW);
     IsrChange proposed = requireNonNull(tracker.maybeExpandIsr(2, 10));

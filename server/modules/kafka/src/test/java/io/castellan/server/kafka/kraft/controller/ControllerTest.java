@@ -1,0 +1,200 @@
+package io.castellan.server.kafka.kraft.controller;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.AssignReplicasToDirs;
+import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Transcripts of the controller's decisions. */
+class ControllerTest {
+  private final ControllerFixture controller = withBrokers(MetadataVersion.LATEST);
+
+  private static ControllerFixture withBrokers(MetadataVersion version) {
+    ControllerFixture started = new ControllerFixture(version);
+    IntStream.of(1, 2, 3).forEach(id -> started.start(id, false));
+    assertEquals(
+        ErrorCode.NONE, started.create("t", List.of(1, 2, 3), Map.of("min.insync.replicas", "2")));
+    return started;
+  }
+
+  private static void assertState(
+      ControllerFixture controller, int leader, List<Integer> isr, List<Integer> eligible) {
+    PartitionImage partition = controller.partition("t");
+    assertEquals(
+        List.of(leader, isr, eligible),
+        List.of(partition.leader(), partition.isr(), partition.details().eligible()));
+  }
+
+  @Test
+  void aSilentBrokerIsFencedAndOnlyANewLeaderRaisesTheLeaderEpoch() {
+    controller.clock.advanceMs(8_000);
+    controller.heartbeat(1, false, List.of());
+    controller.heartbeat(2, false, List.of());
+    controller.clock.advanceMs(1_001);
+    controller.cluster.expireSessions();
+    controller.commit();
+    assertState(controller, 1, List.of(1, 2), List.of());
+    assertEquals(0, controller.partition("t").leaderEpoch());
+
+    controller.fence(1);
+    assertState(controller, 2, List.of(2), List.of(1));
+    assertEquals(1, controller.partition("t").leaderEpoch());
+  }
+
+  @Test
+  void before36AShrinkingIsrRaisesTheLeaderEpoch() {
+    ControllerFixture old = withBrokers(MetadataVersion.V3_5_IV2);
+    old.fence(3);
+    assertEquals(1, old.partition("t").leaderEpoch());
+  }
+
+  @Test
+  void anEligibleReplicaLeadsInPlaceOfALastLeaderThatMayHaveLostRecords() {
+    IntStream.of(3, 2, 1).forEach(controller::fence);
+    assertState(controller, -1, List.of(), List.of(1, 2));
+
+    controller.start(3, true);
+    controller.start(1, false);
+    assertState(controller, -1, List.of(), List.of(2));
+    controller.start(2, true);
+    assertState(controller, 2, List.of(2), List.of());
+    assertFalse(controller.partition("t").details().recovering());
+  }
+
+  @Test
+  void theLastLeaderReturnsIfEveryReplicaMayHaveLostRecords() {
+    IntStream.of(3, 2, 1).forEach(controller::fence);
+    IntStream.of(3, 2, 1).forEach(id -> controller.start(id, false));
+    assertState(controller, 1, List.of(1), List.of());
+    assertTrue(controller.partition("t").details().recovering());
+  }
+
+  @Test
+  void withoutEligibleReplicasTheLastIsrMemberIsAwaitedUntilUncleanElectionIsAllowed() {
+    ControllerFixture old = withBrokers(MetadataVersion.V3_9_IV0);
+    IntStream.of(3, 2, 1).forEach(old::fence);
+    old.start(2, true);
+    assertState(old, -1, List.of(1), List.of());
+
+    old.configure("brokers/<default>", Map.of("unclean.leader.election.enable", "true"));
+    assertState(old, 2, List.of(2), List.of());
+  }
+
+  @Test
+  void aLowerMinimumIsrClearsTheEligibleReplicas() {
+    IntStream.of(3, 2).forEach(controller::fence);
+    controller.configure("topics/t", Map.of("min.insync.replicas", "1"));
+    assertState(controller, 1, List.of(1), List.of());
+  }
+
+  @Test
+  void aBrokerMayStopOnceTheOthersHaveSeenTheNewLeaders() {
+    assertFalse(controller.heartbeat(1, true, List.of()).shouldShutDown());
+    assertState(controller, 2, List.of(2, 3), List.of());
+    assertEquals(ErrorCode.INELIGIBLE_REPLICA, controller.alterIsr("t", List.of(2, 3, 1)));
+    controller.heartbeat(2, false, List.of());
+    assertFalse(controller.heartbeat(1, true, List.of()).shouldShutDown());
+    controller.heartbeat(3, false, List.of());
+    assertTrue(controller.heartbeat(1, true, List.of()).shouldShutDown());
+    assertNull(controller.image().cluster().broker(1));
+  }
+
+  @Test
+  void aRunningBrokersIdIsNotGivenToAnotherProcess() {
+    assertEquals(
+        ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+        controller.register(ControllerFixture.registration(1, 9192, -1)));
+    // The same directories and ports prove that the former process is gone.
+    assertEquals(ErrorCode.NONE, controller.register(ControllerFixture.registration(1, 9092, -1)));
+    assertState(controller, 2, List.of(2, 3), List.of());
+  }
+
+  @Test
+  void aReplicaInAFailedDirectoryLeavesTheIsr() {
+    var replica =
+        new AssignReplicasToDirs.Request.TopicData(
+            requireNonNull(controller.image().cluster().topic("t")).id(),
+            List.of(new AssignReplicasToDirs.Request.PartitionData(0)));
+    Uuid directory = ControllerFixture.directory(2, 1);
+    controller.<AssignReplicasToDirs.Response>call(
+        done ->
+            controller.replication.assignDirectories(
+                new AssignReplicasToDirs.Request(
+                    2,
+                    controller.epoch(2),
+                    List.of(
+                        new AssignReplicasToDirs.Request.DirectoryData(
+                            directory, List.of(replica)))),
+                done));
+    controller.heartbeat(2, false, List.of(directory));
+
+    assertState(controller, 1, List.of(1, 3), List.of());
+    assertEquals(List.of(2), controller.partition("t").failedReplicas());
+  }
+
+  @Test
+  void aReassignmentEndsWhenTheNewReplicaIsInSyncAndMovesTheLeader() {
+    controller.start(4, false);
+    controller.reassign("t", List.of(4, 2, 3));
+    assertEquals(
+        new ReplicaAssignment(List.of(4, 2, 3, 1), List.of(4), List.of(1)),
+        controller.partition("t").assignment());
+
+    assertEquals(ErrorCode.NEW_LEADER_ELECTED, controller.alterIsr("t", List.of(1, 2, 3, 4)));
+    assertEquals(ReplicaAssignment.of(List.of(4, 2, 3)), controller.partition("t").assignment());
+    assertState(controller, 4, List.of(2, 3, 4), List.of());
+  }
+
+  @Test
+  void aWriteThatTheNextLeaderLacksFailsAndIsForgotten() {
+    List<ErrorCode> outcomes = new ArrayList<>();
+    controller.topics.requestDeletion("t", outcomes::add);
+    controller.lane.runOnce();
+    assertEquals(List.of(), outcomes);
+
+    controller.failOver(0);
+    assertEquals(List.of(ErrorCode.NOT_CONTROLLER), outcomes);
+    assertNotNull(controller.writer.latest().cluster().topic("t"));
+  }
+
+  @Test
+  void nothingIsWrittenThatTheFinalizedVersionForbids() {
+    ControllerFixture old = withBrokers(MetadataVersion.V3_4_IV0);
+    int records = old.log.size();
+    assertEquals(
+        ErrorCode.UNSUPPORTED_VERSION,
+        old.configure(
+            "users/alice",
+            Map.of("SCRAM-SHA-256", "salt=AA==,stored_key=AA==,server_key=AA==,iterations=4096")));
+    assertEquals(
+        ErrorCode.INVALID_UPDATE_VERSION,
+        old.setLevel("eligible.leader.replicas.version", 1, 1).code());
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, old.setLevel("metadata.version", 34, 1).code());
+    assertEquals(ErrorCode.INVALID_UPDATE_VERSION, old.setLevel("metadata.version", 7, 2).code());
+    assertEquals(records, old.log.size());
+  }
+
+  @Test
+  void turningOnEligibleReplicasLeavesOneMinimumIsrForAllBrokers() {
+    ControllerFixture old = withBrokers(MetadataVersion.V4_0_IV3);
+    old.configure("brokers/1", Map.of("min.insync.replicas", "3"));
+    assertEquals(ErrorCode.NONE, old.setLevel("eligible.leader.replicas.version", 1, 1).code());
+    assertEquals(Map.of(), old.image().cluster().config("brokers/1"));
+    assertEquals(
+        Map.of("min.insync.replicas", "1"), old.image().cluster().config("brokers/<default>"));
+  }
+}
