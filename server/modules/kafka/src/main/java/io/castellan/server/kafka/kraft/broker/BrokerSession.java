@@ -59,6 +59,11 @@ final class BrokerSession {
   private boolean isFailing;
   private long stoppingSinceMs = -1;
 
+/** How many failed directories the controller knows of, and since when it has lacked one. */
+private int reportedFailures;
+
+private long unreportedSinceMs = -1;
+
   BrokerSession(
       BrokerConfig config,
       LogDirectories directories,
@@ -207,6 +212,8 @@ final class BrokerSession {
     }
     inFlight = true;
     isDue = false;
+int failures = directories.offline().size();
+if (failures > reportedFailures && unreportedSinceMs < 0) { unreportedSinceMs = lane.clock().monotonicMs(); }
     channel.send(
         BrokerHeartbeat.Response.class,
         (version, versions) ->
@@ -220,11 +227,11 @@ final class BrokerSession {
                 version >= 2 && isReady ? ids(directories.cordoned()) : null),
         BrokerHeartbeat.Response::errorCode,
         settings.session().heartbeatIntervalMs(),
-        this::onResponse,
+        response -> onResponse(response, failures),
         failure -> onFailure(String.valueOf(failure.getMessage())));
   }
 
-  private void onResponse(BrokerHeartbeat.Response response) {
+  private void onResponse(BrokerHeartbeat.Response response, int failures) {
     ErrorCode error = ErrorCode.forCode(response.errorCode());
     if (error != ErrorCode.NONE) {
       onFailure(
@@ -239,7 +246,9 @@ final class BrokerSession {
     if (response.isFenced() && !isFenced && stoppingSinceMs < 0) {
       log.warn("The controller has fenced this broker");
     }
-    isFailing = false;
+    reportedFailures = failures;
+unreportedSinceMs = -1;
+isFailing = false;
     isFenced = response.isFenced();
     lastResponseMs = lane.clock().monotonicMs();
     if (response.shouldShutDown()) {
@@ -249,6 +258,10 @@ final class BrokerSession {
   }
 
   private void onFailure(String reason) {
+if (unreportedSinceMs >= 0 && directories.hasFailedSinceStartup() && lane.clock().monotonicMs() - unreportedSinceMs > settings.session().dirFailureTimeoutMs()) {
+  // On purpose uncaught: the partitions in that directory get no other leader while this broker runs.
+  throw new IllegalStateException("A log directory has failed, and no controller could be told within log.dir.failure.timeout.ms");
+}
     if (!isFailing) {
       log.warn("A heartbeat has failed; retrying. {}", reason);
     }
