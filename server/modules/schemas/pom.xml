@@ -37,12 +37,10 @@
     <dependency>
       <groupId>com.squareup.wire</groupId>
       <artifactId>wire-runtime-jvm</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>com.squareup.okio</groupId>
       <artifactId>okio-jvm</artifactId>
-      <scope>runtime</scope>
     </dependency>
     <dependency>
       <groupId>org.jetbrains.kotlin</groupId>
