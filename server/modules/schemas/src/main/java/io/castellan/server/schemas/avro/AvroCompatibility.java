@@ -25,6 +25,9 @@ final class AvroCompatibility {
   private static final Set<Schema.Type> NAMED =
       Set.of(Schema.Type.RECORD, Schema.Type.ENUM, Schema.Type.FIXED);
 
+  private static final Set<Schema.Type> COMPOUND =
+      Set.of(Schema.Type.ARRAY, Schema.Type.MAP, Schema.Type.UNION);
+
   private final Comparison comparison;
   private final Direction direction;
 
@@ -39,6 +42,12 @@ final class AvroCompatibility {
   }
 
   private List<Incompatibility> compare(Schema reader, Schema writer, String fullPath) {
+    if (!COMPOUND.contains(reader.getType())
+        && !NAMED.contains(reader.getType())
+        && matches(reader, writer)) {
+      comparison.count(1);
+      return List.of();
+    }
     String path = SchemaLimits.abbreviate(fullPath);
     return comparison.compare(
         reader,

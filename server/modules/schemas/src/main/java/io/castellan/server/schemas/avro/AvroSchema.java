@@ -27,9 +27,6 @@ import org.jspecify.annotations.Nullable;
  * names, and neither they nor its compatibility check have a bound on memory.
  */
 public final class AvroSchema implements ParsedSchema {
-  /** Avro copies the namespace into every name, so the two sizes multiply. */
-  private static final long MAX_QUALIFIED_CHARS = 16 << 20;
-
   private static final Set<String> NESTING_KEYS = Set.of("type", "fields", "items", "values");
   private static final Set<String> OTHER_KEYS =
       Set.of("name", "namespace", "doc", "symbols", "size", "default", "order");
@@ -45,20 +42,16 @@ public final class AvroSchema implements ParsedSchema {
   /** Parses a schema after its references, each of which follows those that it needs. */
   @SuppressWarnings("deprecation") // Nothing else prints a referenced type as its name.
   public static ParsedSchema parse(String text, Collection<String> references) {
-    long qualifiedChars = qualifiedChars(text);
-    for (String reference : references) {
-      qualifiedChars += qualifiedChars(reference);
-    }
-    if (qualifiedChars > MAX_QUALIFIED_CHARS) {
-      throw new InvalidSchemaException(
-          "The schema's full names have more than " + MAX_QUALIFIED_CHARS + " characters in all");
-    }
+    ParseCost cost = new ParseCost();
+    cost.add(text);
+    references.forEach(cost::add);
     // Confluent's registry does not check defaults either.
     Schema.Parser parser =
         new Schema.Parser(NameValidator.NO_VALIDATION).setValidateDefaults(false);
     AvroSchema parsed;
     try {
-      new LinkedHashSet<>(references).forEach(parser::parse);
+      // Unlike parse, this leaves it to the last schema to resolve all the names.
+      new LinkedHashSet<>(references).forEach(parser::parseInternal);
       List<Schema> referenced = List.copyOf(parser.getTypes().values());
       Schema schema = parser.parse(text);
       parsed = new AvroSchema(schema, schema.toString(referenced, false));
@@ -112,21 +105,6 @@ public final class AvroSchema implements ParsedSchema {
   @Override
   public byte[] encode(String json, @Nullable String messageName) {
     return AvroEncoder.encode(schema, SchemaJson.parse(json));
-  }
-
-  private static long qualifiedChars(String text) {
-    return qualifiedChars(SchemaJson.parseSchema(text), 0);
-  }
-
-  private static long qualifiedChars(JsonNode node, int namespaceChars) {
-    int ownChars =
-        Math.max(
-            node.path("namespace").asText().length(), node.path("name").asText().lastIndexOf('.'));
-    long total = node.isTextual() ? namespaceChars : 0;
-    for (JsonNode child : node) {
-      total += qualifiedChars(child, Math.max(namespaceChars, ownChars));
-    }
-    return total;
   }
 
   private static void checkNames(JsonNode node) {

@@ -51,6 +51,9 @@ final class DescriptorBuilder {
               Collectors.toMap(
                   type -> type.name().toLowerCase(Locale.ROOT), FieldDescriptor.Type::toProto));
 
+  /** Each option is merged with a copy of those before it. */
+  private static final int MAX_OPTIONS = 200;
+
   private final boolean proto3;
 
   /** Absent until the file has been linked. */
@@ -321,6 +324,9 @@ final class DescriptorBuilder {
   /** Sets the options that are declared and valid. The others stay in the schema's text only. */
   private void options(
       String scope, List<OptionElement> options, Supplier<Message.Builder> target) {
+    if (options.size() > MAX_OPTIONS) {
+      throw new InvalidSchemaException("A declaration has more than " + MAX_OPTIONS + " options");
+    }
     for (OptionElement option : options) {
       if (symbols != null || !option.isParenthesized()) {
         ProtoOutput text = new ProtoOutput();

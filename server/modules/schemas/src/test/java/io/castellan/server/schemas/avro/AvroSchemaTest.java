@@ -217,6 +217,13 @@ class AvroSchemaTest {
   @Test
   void oversizedSchemasAreRefused() {
     assertInvalidSchema(
+        "too many records",
+        () ->
+            avro(
+                "["
+                    + repeat(4000, ",", i -> "{'type':'record','name':'R" + i + "','fields':[]}")
+                    + "]"));
+    assertInvalidSchema(
         "nesting depth",
         () -> avro("{'type':'array','items':".repeat(300) + "'int'" + "}".repeat(300)));
     assertInvalidSchema(

@@ -347,6 +347,7 @@ class ProtobufSchemaTest {
 
   @Test
   void oversizedSchemasAreRefused() {
+    assertInvalidSchema("more than 200 options", () -> proto("option (a) = 1;".repeat(201)));
     assertInvalidSchema("nested more than 100", () -> proto("message M {".repeat(5000)));
     assertInvalidSchema("more than 512", () -> proto("message " + "M".repeat(600) + " {}"));
     assertInvalidSchema(
