@@ -174,6 +174,9 @@ public final class ApacheCliToolRunner implements AutoCloseable {
               // published jars.
               "-XX:+UnlockDiagnosticVMOptions",
               "-XX:-BytecodeVerificationRemote",
+              // All runs share one log4j, which must outlive each of them.
+              "-Dlog4j2.shutdownHookEnabled=false",
+              "-Dlog4j2.contextSelector=org.apache.logging.log4j.core.selector.BasicContextSelector",
               "-Djava.security.manager=allow",
               "--add-opens=java.base/java.lang=ALL-UNNAMED"));
       flags.addAll(release.jvmFlags("ERROR"));

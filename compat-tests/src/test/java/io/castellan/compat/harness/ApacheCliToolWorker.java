@@ -15,6 +15,8 @@ import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Properties;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * The main class of a JVM that runs Apache tools on request, one at a time.
@@ -25,6 +27,14 @@ import java.util.Properties;
 final class ApacheCliToolWorker {
   /** The system property that makes all tools use the same class loader. */
   static final String SHARED_CLASS_LOADER = "castellan.tools.sharedClassLoader";
+
+  /**
+   * Matches the jars of the logging libraries and of Scala, which all tools share. Loading them
+   * takes about half of a short run, and no tool leaves state in them.
+   */
+  private static final Pattern SHARED_JARS =
+      Pattern.compile(
+          "/(slf4j-|log4j-|reload4j-|logback-|scala-library-|scala-reflect-)[^/]*\\.jar$");
 
   private ApacheCliToolWorker() {}
 
@@ -37,13 +47,18 @@ final class ApacheCliToolWorker {
     PrintStream out = CliToolOutputRouter.install(System.err);
     trapExit();
     Properties properties = (Properties) System.getProperties().clone();
-    URLClassLoader loader = newClassLoader(jars);
+    URL[] sharedJars =
+        Stream.of(jars)
+            .filter(jar -> SHARED_JARS.matcher(jar.getPath()).find())
+            .toArray(URL[]::new);
+    ClassLoader libraries = new URLClassLoader(sharedJars, ClassLoader.getPlatformClassLoader());
+    URLClassLoader loader = new URLClassLoader(jars, libraries);
     while (requests.read() == CliToolRunRequest.REQUEST_MARKER) {
       CliToolRunRequest request = CliToolRunRequest.read(requests);
       CliToolResult run = new InProcessCliToolInvocation(request, loader).run();
       if (!sharedClassLoader) {
         loader.close();
-        loader = newClassLoader(jars);
+        loader = new URLClassLoader(jars, libraries);
       }
       out.flush();
       System.setProperties((Properties) properties.clone());
@@ -64,10 +79,6 @@ final class ApacheCliToolWorker {
         Security.removeProvider(provider.getName());
       }
     }
-  }
-
-  private static URLClassLoader newClassLoader(URL[] jars) {
-    return new URLClassLoader(jars, ClassLoader.getPlatformClassLoader());
   }
 
   private static URL[] urls(String classPath) throws MalformedURLException {
