@@ -11,6 +11,7 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.EmbeddedKdc;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -78,6 +79,7 @@ class ZkKerberosCompatTest {
   }
 
   @Test
+  @FullMatrix
   void removesHostAndRealmFromPrincipalWhenConfigured() throws IOException {
     String castellan =
         assertSameAsApache(
@@ -87,6 +89,7 @@ class ZkKerberosCompatTest {
   }
 
   @Test
+  @FullMatrix
   void appliesAuthToLocalRules() throws IOException {
     String castellan =
         assertSameAsApache(
