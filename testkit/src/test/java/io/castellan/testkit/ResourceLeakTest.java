@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import javax.management.ObjectName;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.xerial.snappy.Snappy;
@@ -24,6 +25,7 @@ import org.xerial.snappy.Snappy;
  * Tests that repeatedly starting and stopping embedded servers leaks no resources. It runs in its
  * own JVM, so that other tests' threads and open files are not counted.
  */
+@Tag("slow")
 class ResourceLeakTest {
   private static final int CYCLES = 50;
 

@@ -8,10 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a cluster that is still running when its JVM exits. */
+@Tag("slow")
 class UnclosedClusterTest {
   @Test
   void jvmExitDeletesDirectoryAndLogsNoDiskFailure(@TempDir Path directory) throws Exception {

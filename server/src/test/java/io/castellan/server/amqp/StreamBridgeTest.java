@@ -73,6 +73,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Streams and feeds on one node, with RabbitMQ's client on one side and Kafka's on the other. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Timeout(120)
+@Tag("slow")
 class StreamBridgeTest {
   private AmqpTestCluster cluster;
   private Admin admin;
@@ -292,7 +293,6 @@ class StreamBridgeTest {
   }
 
   @Test
-  @Tag("slow")
   void onlyCommittedTransactionsAreDelivered() throws Exception {
     declare("txn", STREAM);
     BlockingQueue<Delivery> inbox = consume(channel, "txn", FIRST);

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests the scripts in unusual locations and with other Java releases. Every path contains spaces.
  */
 @EnabledOnOs({OS.LINUX, OS.MAC})
+@Tag("slow")
 class ShellScriptEnvironmentTest {
   /**
    * A shell script that stands in for {@code java}. It records its calls and rejects the JVM flags

@@ -55,6 +55,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * servers with the Apache Kafka and ZooKeeper clients.
  */
 @Timeout(120)
+@Tag("slow")
 class StartupFromEnvVarsTest {
   private final Path directory;
   private final Deque<Node> nodes = new ArrayDeque<>();
@@ -75,7 +76,6 @@ class StartupFromEnvVarsTest {
   }
 
   @Test
-  @Tag("slow")
   void serversStartedFromConfluentVariablesUseTlsAndStoreDataOnMountedVolumes() throws Exception {
     FakeContainer zooKeeper = container("zk", "/var/lib/zookeeper/data", "/var/lib/zookeeper/log");
     FakeContainer kafka = container("kafka", "/var/lib/kafka/data");
@@ -118,7 +118,6 @@ class StartupFromEnvVarsTest {
   }
 
   @Test
-  @Tag("slow")
   void startsCombinedKraftNodeFromApacheImageVariables() throws Exception {
     start(
         container("kafka"),

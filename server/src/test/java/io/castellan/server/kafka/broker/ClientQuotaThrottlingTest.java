@@ -46,6 +46,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that clients over their quota are throttled and receive the throttle time. */
+@Tag("slow")
 class ClientQuotaThrottlingTest {
   private static final int RECORDS = 40;
   private static final ClientQuotaEntity DEFAULT_USER =
@@ -115,7 +116,6 @@ class ClientQuotaThrottlingTest {
   }
 
   @Test
-  @Tag("slow")
   void throttlesConsumerWithoutLosingRecords() throws Exception {
     produce();
     setQuota("consumer_byte_rate", 36_000.0);
@@ -135,7 +135,6 @@ class ClientQuotaThrottlingTest {
   }
 
   @Test
-  @Tag("slow")
   void throttlesShareConsumerWithoutRedeliveries() throws Exception {
     produce();
     admin.alterShareGroupOffsets("g", Map.of(new TopicPartition("t", 0), 0L)).all().get();

@@ -31,10 +31,12 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests adding, moving and removing listeners while the broker runs (KIP-226). */
+@Tag("slow")
 class DynamicListenerReconfigurationTest {
   private static final ConfigResource BROKER_0 =
       new ConfigResource(ConfigResource.Type.BROKER, "0");

@@ -83,6 +83,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** What Apache Kafka's clients see when the broker's heap or ZooKeeper has no more room. */
 @SuppressWarnings({"NullAway.Init", "try"})
+@Tag("slow")
 class FullHeapTest {
   private static final StateBudget BUDGET = StateBudget.PROCESS;
   private static final TopicPartition T0 = new TopicPartition("t", 0);
@@ -295,7 +296,6 @@ class FullHeapTest {
   }
 
   @Test
-  @Tag("slow")
   void topicWithoutRoomForItsPartitionStatesCanBeDeletedOrCompleted() throws Exception {
     int znodes = zk.getAllChildrenNumber("/brokers/topics") + 1;
     try (AutoCloseable unused = quota("/brokers/topics", znodes + 2)) {

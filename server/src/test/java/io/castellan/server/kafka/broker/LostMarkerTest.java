@@ -27,12 +27,14 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests transactions whose markers or coordinator records were lost with the end of a log. */
+@Tag("slow")
 class LostMarkerTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
   private static final Map<String, String> CONFIG =

@@ -48,6 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(300)
 @SuppressWarnings("NullAway.Init")
+@Tag("slow")
 class UnusableDynamicConfigTest {
   private static final ConfigResource BROKER = new ConfigResource(ConfigResource.Type.BROKER, "0");
   private static final String KEYS = "listener.name.ssl.ssl.keystore.location";
@@ -200,7 +201,6 @@ class UnusableDynamicConfigTest {
   }
 
   @Test
-  @Tag("slow")
   void changesThatWouldBreakTheBrokerAreRefused() throws Exception {
     start("SSL");
     assertRefused(KEYS, file("mixed.pem", other.withKeyOf(own).pem()), "does not match");
@@ -217,7 +217,6 @@ class UnusableDynamicConfigTest {
   }
 
   @Test
-  @Tag("slow")
   void startsWithStaticValuesAndLetsTheBadOnesBeDeleted() throws Exception {
     start("PLAINTEXT");
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
@@ -273,7 +272,6 @@ class UnusableDynamicConfigTest {
   }
 
   @Test
-  @Tag("slow")
   void startsWithExtremeValuesOfEveryKey() throws Exception {
     start("PLAINTEXT");
     for (String value : List.of("0", "-1", "2147483647", "9223372036854775807", "NaN")) {

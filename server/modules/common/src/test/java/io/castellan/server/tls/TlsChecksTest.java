@@ -25,6 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks that stores which would fail every handshake are refused, at the start and later. */
 @Timeout(300)
+@Tag("slow")
 class TlsChecksTest {
   private static final TlsStore NONE = new TlsStore("ssl.truststore", "", "", "", "", "", "");
   private static final List<TestIdentity> IDENTITIES = new ArrayList<>();
@@ -65,7 +66,6 @@ class TlsChecksTest {
   }
 
   @Test
-  @Tag("slow")
   void keyOfAnotherCertificateIsRefusedInEveryKindOfStore() throws Exception {
     for (int i = 0; i < IDENTITIES.size(); i++) {
       // The next identity has the same algorithm and another one in turn.

@@ -19,6 +19,7 @@ import java.util.stream.Stream;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.ZooDefs.Ids;
 import org.apache.zookeeper.ZooKeeper;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -28,6 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 // javac warns because ZooKeeper.close() can throw InterruptedException.
 @SuppressWarnings("try")
+@Tag("slow")
 class ZkDeletedDataFilesTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 

@@ -28,11 +28,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that a three-broker cluster keeps working when a disk, a broker or ZooKeeper fails. */
+@Tag("slow")
 class ThreeBrokerFaultsTest {
   @TempDir Path dir;
 
   @Test
-  @Tag("slow")
   void followerWithHungDiskLeavesAndRejoinsIsr() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster =
@@ -86,7 +86,6 @@ class ThreeBrokerFaultsTest {
   }
 
   @Test
-  @Tag("slow")
   void restartedBrokerRegainsPreferredLeadership() throws Exception {
     Map<String, String> fastRebalance = Map.of("leader.imbalance.check.interval.seconds", "1");
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, fastRebalance);
@@ -103,7 +102,6 @@ class ThreeBrokerFaultsTest {
   }
 
   @Test
-  @Tag("slow")
   void followerWithFullDiskLeavesIsrAndRejoinsWhenSpaceIsFreed() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster =
@@ -192,7 +190,6 @@ class ThreeBrokerFaultsTest {
 
   /** Simulates an ensemble that has lost its quorum. */
   @Test
-  @Tag("slow")
   void brokersKeepServingWhileZooKeeperIsDown() throws Exception {
     Set<Integer> acked = new TreeSet<>();
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, Map.of());

@@ -34,6 +34,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -42,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * preserves everything written; a power loss preserves what was fsynced and a random part of the
  * rest.
  */
+@Tag("slow")
 class PartitionLogCrashConsistencyTest {
   private static final List<Step> ALL_STEPS =
       List.of(
