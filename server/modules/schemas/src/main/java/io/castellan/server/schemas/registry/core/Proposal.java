@@ -2,6 +2,7 @@ package io.castellan.server.schemas.registry.core;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.schemas.CompatibilityLevel;
+import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.SchemaReference;
@@ -231,6 +232,11 @@ public final class Proposal {
             "The reference \"%s\" names version %d of subject \"%s\", which does not exist"
                 .formatted(reference.name(), reference.version(), reference.subject()));
       }
+    }
+    try {
+      parsed().checkNew();
+    } catch (InvalidSchemaException e) {
+      throw invalid(e.getMessage());
     }
     List<String> reasons = incompatibilities();
     if (!reasons.isEmpty()) {

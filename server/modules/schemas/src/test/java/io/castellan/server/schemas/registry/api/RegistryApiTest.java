@@ -107,6 +107,16 @@ class RegistryApiTest {
   }
 
   @Test
+  void illegalAvroNameIsOnlyImported() {
+    String schema = request("{'type':'fixed','name':'db-1.F','size':1}", "");
+    registers("error 42201", "s", schema);
+    registry.call("PUT /mode/s", "{'mode':'IMPORT'}");
+    registers("5", "s", with(schema, "'id':5"));
+    registry.call("DELETE /mode/s");
+    registers("5", "s", schema);
+  }
+
+  @Test
   void oversizedSchemaIsRefused() {
     registers("error 42209", "a", request("x".repeat(SchemaLimits.MAX_SCHEMA_CHARS + 1), ""));
   }
