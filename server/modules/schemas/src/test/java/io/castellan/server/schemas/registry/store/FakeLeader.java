@@ -1,0 +1,178 @@
+package io.castellan.server.schemas.registry.store;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
+import io.castellan.kafka.protocol.message.Produce;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.logs.LogCluster;
+import io.castellan.server.schemas.registry.core.Change;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.lang.reflect.Proxy;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * A cluster of one broker that leads {@code _schemas} in memory, and fails as a test tells it to.
+ */
+final class FakeLeader implements LogCluster.Client {
+  final List<ByteBuf> batches = new ArrayList<>();
+
+  /** Runs before the next append is checked. */
+  Runnable beforeAppend = () -> {};
+
+  boolean losesResponse;
+  boolean isApache;
+  private int epoch;
+
+  LogCluster cluster() {
+    return (LogCluster)
+        Proxy.newProxyInstance(
+            LogCluster.class.getClassLoader(),
+            new Class<?>[] {LogCluster.class},
+            (proxy, method, arguments) ->
+                switch (method.getName()) {
+                  case "liveBrokers" -> Set.of(1);
+                  case "topicId" -> "id";
+                  case "conditionalClient" -> this;
+                  case "partitions" ->
+                      arguments[0].equals("_schemas")
+                          ? List.of(new LogCluster.Placement(1, epoch, List.of(1), List.of(1)))
+                          : List.of();
+                  default -> throw new UnsupportedOperationException(method.getName());
+                });
+  }
+
+  /** Starts a new epoch without the last batch. */
+  void electUncleanly() {
+    batches.remove(batches.size() - 1);
+    epoch++;
+  }
+
+  void appendForeign() {
+    ByteBuf batch = Unpooled.buffer();
+    new RecordBatchBuilder(batch)
+        .baseOffset(end(epoch))
+        .leaderEpoch(epoch)
+        .append(0, Change.NOOP.key(), null)
+        .finish();
+    batches.add(batch);
+  }
+
+  private static RecordBatch header(ByteBuf batch) {
+    return new RecordBatch().wrap(batch, 0);
+  }
+
+  private long end(int lastEpoch) {
+    return batches.stream()
+        .map(FakeLeader::header)
+        .filter(batch -> batch.partitionLeaderEpoch() <= lastEpoch)
+        .mapToLong(batch -> batch.lastOffset() + 1)
+        .max()
+        .orElse(0);
+  }
+
+  @Override
+  public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
+    return respond(call);
+  }
+
+  private <R extends Record, T> CompletableFuture<T> respond(KafkaCall<R, T> call) {
+    Record response = respond(call.request().apply(call.maxVersion()));
+    if (response instanceof Produce.Response && losesResponse) {
+      losesResponse = false;
+      return CompletableFuture.failedFuture(new IOException("closed the connection"));
+    }
+    return CompletableFuture.completedFuture(
+        call.convert().apply(call.responseType().cast(response)));
+  }
+
+  private Record respond(Record request) {
+    short ok = 0;
+    if (request instanceof ListOffsets.Request) {
+      var end = new ListOffsets.Response.PartitionResponse(0, ok, List.of(), -1, end(epoch), epoch);
+      return new ListOffsets.Response(
+          0, List.of(new ListOffsets.Response.TopicResponse("", List.of(end))));
+    } else if (request instanceof OffsetForLeaderEpoch.Request asked) {
+      long offset = end(asked.topics().get(0).partitions().get(0).leaderEpoch());
+      var ends = List.of(new OffsetForLeaderEpoch.Response.EpochEndOffset(ok, 0, epoch, offset));
+      return new OffsetForLeaderEpoch.Response(
+          0, List.of(new OffsetForLeaderEpoch.Response.OffsetForLeaderTopicResult("", ends)));
+    } else if (request instanceof Fetch.Request fetch) {
+      return fetch(fetch.topics().get(0).partitions().get(0).fetchOffset());
+    } else if (request instanceof Produce.Request produce) {
+      var records =
+          (BufferedRecords)
+              Objects.requireNonNull(produce.topicData().get(0).partitionData().get(0).records());
+      var result =
+          new Produce.Response.PartitionProduceResponse(
+              0,
+              append(records.buffer()).code(),
+              -1,
+              -1,
+              -1,
+              List.of(),
+              null,
+              new Produce.Response.LeaderIdAndEpoch(-1, -1));
+      return new Produce.Response(
+          List.of(new Produce.Response.TopicProduceResponse("", Uuid.ZERO, List.of(result))),
+          0,
+          List.of());
+    }
+    var policy =
+        new DescribeConfigs.Response.ResourceResult(
+            "", "compact", false, false, (byte) 0, false, List.of(), (byte) 0, null);
+    return new DescribeConfigs.Response(
+        0, List.of(new DescribeConfigs.Response.Result(ok, null, (byte) 0, "", List.of(policy))));
+  }
+
+  private Fetch.Response fetch(long offset) {
+    ByteBuf batch =
+        batches.stream()
+            .filter(each -> header(each).lastOffset() >= offset)
+            .findFirst()
+            .orElseThrow();
+    var data =
+        new Fetch.Response.PartitionData(
+            0,
+            (short) 0,
+            end(epoch),
+            -1,
+            0,
+            new Fetch.Response.EpochEndOffset(-1, -1),
+            new Fetch.Response.LeaderIdAndEpoch(-1, -1),
+            new Fetch.Response.SnapshotId(-1, -1),
+            null,
+            -1,
+            RecordsPayload.of(batch));
+    var topics = List.of(new Fetch.Response.FetchableTopicResponse("", Uuid.ZERO, List.of(data)));
+    return new Fetch.Response(0, (short) 0, 0, topics, List.of());
+  }
+
+  private ErrorCode append(ByteBuf batch) {
+    Runnable hook = beforeAppend;
+    beforeAppend = () -> {};
+    hook.run();
+    if (header(batch).baseOffset() != (isApache ? 0 : end(epoch))) {
+      return isApache ? ErrorCode.INVALID_RECORD : ErrorCode.OFFSET_OUT_OF_RANGE;
+    }
+    // The leader epoch follows the base offset and the length.
+    batches.add(batch.setInt(Long.BYTES + Integer.BYTES, epoch));
+    return ErrorCode.NONE;
+  }
+
+  @Override
+  public void close() {}
+}

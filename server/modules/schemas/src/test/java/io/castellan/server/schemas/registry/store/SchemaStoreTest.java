@@ -1,0 +1,104 @@
+package io.castellan.server.schemas.registry.store;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.heap.StateBudget;
+import io.castellan.server.lane.ManualClock;
+import io.castellan.server.schemas.registry.core.Change;
+import io.castellan.server.schemas.registry.core.Deletions;
+import io.castellan.server.schemas.registry.core.Json;
+import io.castellan.server.schemas.registry.core.Modes;
+import io.castellan.server.schemas.registry.core.Proposal;
+import io.castellan.server.schemas.registry.core.RegistryException;
+import io.castellan.server.schemas.registry.core.RegistryState;
+import java.util.List;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
+
+class SchemaStoreTest {
+  private final FakeLeader leader = new FakeLeader();
+  private final ManualClock clock = new ManualClock();
+  private final StateBudget budget = new StateBudget(100_000);
+  private final SchemaStore first =
+      new SchemaStore("_schemas", "group", leader::cluster, budget, clock);
+  private final SchemaStore second =
+      new SchemaStore("_schemas", "group", leader::cluster, budget, clock);
+
+  private <T> T run(SchemaStore store, Function<RegistryState, Change<T>> decide) {
+    return store.run(decide, Long.MAX_VALUE);
+  }
+
+  private int register(SchemaStore store, String name) {
+    ObjectNode request =
+        Json.object().put("schema", "{\"type\":\"fixed\",\"size\":1,\"name\":\"" + name + "\"}");
+    return run(store, state -> new Proposal(state, "s" + name.length(), request, false).register())
+        .id();
+  }
+
+  private static void assertRefused(String reason, Executable request) {
+    String message = assertThrows(RegistryException.class, request).toString();
+    assertTrue(message.contains(reason), message);
+  }
+
+  @Test
+  void writerThatWasOvertakenDecidesAgain() {
+    assertEquals(1, register(first, "A"));
+    leader.beforeAppend = () -> assertEquals(2, register(second, "BB"));
+
+    assertEquals(3, register(first, "CCC"));
+  }
+
+  @Test
+  void deletionWhoseResponseIsLostSucceedsOnce() {
+    register(first, "A");
+    int before = leader.batches.size();
+    leader.losesResponse = true;
+
+    assertEquals(List.of(1), run(first, state -> new Deletions(state).subject("s1", false)));
+    assertEquals(before + 1, leader.batches.size());
+  }
+
+  @Test
+  void truncatedLogIsLoadedAgainEvenIfItHasRegrown() {
+    register(first, "A");
+    assertEquals(2, register(first, "BB"));
+    leader.electUncleanly();
+    run(second, state -> new Modes(state).update("", "READWRITE", false));
+
+    assertEquals(List.of(), run(first, state -> Change.none(state.versions("s2"))));
+    assertEquals(3, register(first, "CCC"));
+  }
+
+  @Test
+  void writesResumeOnceAnotherRegistryHasBeenQuiet() {
+    register(first, "A");
+    leader.beforeAppend = leader::appendForeign;
+
+    assertRefused("another registry", () -> register(first, "BB"));
+    assertEquals(1, register(first, "A"));
+    clock.advanceMs(30_000);
+    assertEquals(2, register(first, "BB"));
+  }
+
+  @Test
+  void leaderWithoutConditionalAppendsGetsNoSchema() {
+    leader.isApache = true;
+
+    assertRefused("must be a Castellan broker", () -> register(first, "A"));
+    assertEquals(List.of(), run(first, state -> Change.none(state.all())));
+  }
+
+  @Test
+  void fullBudgetRefusesSchemasButNotDeletions() {
+    register(first, "A".repeat(60_000));
+
+    assertRefused("no room", () -> register(first, "B".repeat(50_000)));
+    run(first, state -> new Deletions(state).subject("s60000", false));
+    run(first, state -> new Deletions(state).subject("s60000", true));
+    assertEquals(2, register(first, "B".repeat(50_000)));
+  }
+}
