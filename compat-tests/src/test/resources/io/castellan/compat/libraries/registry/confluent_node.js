@@ -12,7 +12,8 @@ const { create, createFileRegistry, fromJson } = requireBeside("@bufbuild/protob
 const { FileDescriptorSetSchema, FieldDescriptorProto_Type: Type } = requireBeside("@bufbuild/protobuf/wkt");
 const { VALUE } = serdes.SerdeType;
 
-const client = () => new serdes.SchemaRegistryClient({ baseURLs: urls.split(",") });
+// Each request retries a dead node before it tries the next, by default for several seconds.
+const client = () => new serdes.SchemaRegistryClient({ baseURLs: urls.split(","), retriesWaitMs: 1 });
 
 async function reference(name, subject, schemaType, schema) {
   const info = { schemaType, schema: JSON.stringify(schema) };
