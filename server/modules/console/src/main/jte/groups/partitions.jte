@@ -38,7 +38,10 @@
             <td class="numeric">${partition.partition()}</td>
             <td class="numeric">
               @if(partition.outOfRange())<span class="badge warning" title="The log does not contain this offset, so a consumer starts where auto.offset.reset says.">Out of range</span>@endif
-              @if(partition.committedOffset() == null && partition.lag() != null)<span class="badge warning" title="The lag counts the whole log. It is smaller if the consumer started at the end, or does not commit.">No commit</span>@else${number(partition.committedOffset())}@endif
+              @if(partition.committedOffset() == null && partition.lag() != null)<span class="badge warning" title="The lag counts the whole log. It is smaller if the consumer started at the end, or does not commit.">No commit</span>
+              @elseif(partition.committedOffset() == null || partition.committedOffset() < 0)${number(partition.committedOffset())}
+              @else<a href="${page.link(UrlBuilder.path("topics", partition.topic(), "messages") + "?partition=" + partition.partition() + "&offset=" + partition.committedOffset())}" title="Show the records that the group reads next">${number(partition.committedOffset())}</a>
+              @endif
             </td>
             <td class="numeric">${number(partition.endOffset())}</td>
             <td class="numeric">${number(partition.lag())}</td>

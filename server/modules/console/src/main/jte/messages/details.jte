@@ -1,17 +1,18 @@
 @import static io.castellan.server.console.common.NumberAndTimeFormatter.*
 @import java.util.List
-@import java.util.Objects
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.DisplayedRecord
 @import io.castellan.server.console.messages.SingleKafkaRecordReader
 @import io.castellan.server.console.messages.TransactionStatus
+@import io.castellan.server.console.topics.InternalTopics
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param SingleKafkaRecordReader.Selection input
 @param DisplayedRecord model
 !{String list = UrlBuilder.path("topics", input.topic(), "messages");}
 !{String path = list + UrlBuilder.path(model.partition(), model.offset());}
+!{String position = "?partition=" + model.partition() + "&offset=" + model.offset();}
 @template.topics.topicPage(page = page, topic = input.topic(), content = @`
   <link rel="stylesheet" href="${page.asset("messages.css")}">
   <section class="card padded">
@@ -19,11 +20,11 @@
       <h2>Partition ${model.partition()}, offset ${model.offset()}</h2>
       <nav class="formats" aria-label="Show as">
         @for(KeyValueDisplayFormat view : List.of(KeyValueDisplayFormat.JSON, KeyValueDisplayFormat.TEXT, KeyValueDisplayFormat.HEX))
-          !{boolean current = view == Objects.requireNonNullElse(input.view(), KeyValueDisplayFormat.JSON);}
-          <a aria-current="${current ? "true" : null}" href="${page.link(page.urlWith("view", view.parameter()))}">${view.label()}</a>
+          !{boolean current = view == input.formats().value() && view == input.formats().key();}
+          <a aria-current="${current ? "true" : null}" href="${page.link(path + "?view=" + view.parameter())}">${view.label()}</a>
         @endfor
       </nav>
-      <a href="${page.link(UrlBuilder.withParameter(UrlBuilder.withParameter(list, "partition", model.partition()), "offset", model.offset()))}">Browse from here</a>
+      <a href="${page.link(input.formats().addTo(list + position))}">Browse from here</a>
     </div>
     @if(model.problem() != null)
       <div class="alert warning">${model.problem()}</div>
@@ -37,11 +38,23 @@
           <dd>@if(model.transaction() == TransactionStatus.COMMITTED)<span class="badge ok">Committed</span>@endif @template.messages.transaction(model.transaction())</dd>
         @endif
       </dl>
+      @if(!page.isReadOnly() && !InternalTopics.contains(input.topic()))
+        <details class="message-copy">
+          <summary>Send again or copy</summary>
+          @template.components.actionForm(page = page, action = path + "/copy", cssClass = "form inline", content = @`
+            <label>To topic <input name="toTopic" value="${input.topic()}" autocomplete="off" required></label>
+            <label>To partition <input name="toPartition" type="number" min="0" placeholder="Automatic"></label>
+            <label class="checkbox"><input type="checkbox" name="keepTimestamp" value="true"> Keep the timestamp</label>
+            <button class="primary">Send a copy</button>
+            <a class="button" href="${page.link(input.formats().addTo(list + "/new" + position))}">Edit and send</a>
+          `)
+        </details>
+      @endif
     @endif
   </section>
   @if(model.problem() == null)
-    @template.messages.field(page = page, label = "Key", data = model.key(), downloadUrl = path + "/key", ifNull = "The key is null.")
-    @template.messages.field(page = page, label = "Value", data = model.value(), downloadUrl = path + "/value", ifNull = "The value is null, so this record is a tombstone.")
+    @template.messages.field(page = page, label = "Key", data = model.key(), parameter = "keyView", format = input.formats().key(), downloadUrl = path + "/key", ifNull = "The key is null.")
+    @template.messages.field(page = page, label = "Value", data = model.value(), parameter = "view", format = input.formats().value(), downloadUrl = path + "/value", ifNull = "The value is null, so this record is a tombstone.")
     <section class="card">
       <div class="toolbar">
         <h2>Headers</h2>

@@ -1,4 +1,14 @@
 <%-- Selects how a field of the form for a new record is turned into bytes. --%>
+@import java.util.Locale
+@import io.castellan.server.console.messages.FieldEncoding
 @param String name
 @param String label
-<label>${label} <select name="${name}"><option value="text">Text</option><option value="hex">Hex</option></select></label>
+@param FieldEncoding selected
+@param boolean withSchema
+<label>${label}
+  <select name="${name}">
+    @for(FieldEncoding encoding : FieldEncoding.values())
+      @if(withSchema || encoding != FieldEncoding.SCHEMA)<option value="${encoding.name().toLowerCase(Locale.ROOT)}" selected="${encoding == selected}">${encoding.label()}</option>@endif
+    @endfor
+  </select>
+</label>

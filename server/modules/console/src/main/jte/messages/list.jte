@@ -22,6 +22,12 @@
   <div id="message-unstable" class="alert accent" hidden="${model.progress().unstable() == 0}">
     An open transaction hides the last ${count(model.progress().unstable(), "offset")}, as it does from read_committed consumers.
   </div>
+  @if(model.keyPartition() != null)
+    <div class="alert accent">
+      Only partition ${model.keyPartition()} is read, because the topic's records are partitioned by key.
+      <a class="underlined" href="${page.link(UrlBuilder.withParameter(firstUrl, "allPartitions", true))}">Search all partitions</a>
+    </div>
+  @endif
   <div id="export-panel" class="alert message-export" hidden>
     <span id="export-status" role="status"></span>
     <button id="export-cancel" type="button" class="small">Cancel</button>
@@ -38,10 +44,10 @@
       <details class="message-menu">
         <summary class="button">Export</summary>
         <div class="card padded">
-          <p class="muted">Exports the selected records, up to 100,000 records or 100 MiB.</p>
+          <p class="muted">Exports the selected records, up to 100,000 records or 100 MiB. Keys and values are decoded unless you show them as text or hex.</p>
           <div class="actions">
-            <button type="button" data-export="jsonl" data-topic="${input.topic()}" data-url="${page.link(input.url("/api/v1" + path + "/export/jsonl", browseStart))}">JSON Lines</button>
-            <button type="button" data-export="csv" data-topic="${input.topic()}" data-url="${page.link(input.url("/api/v1" + path + "/export/csv", browseStart))}">CSV</button>
+            <button type="button" data-export="jsonl" data-topic="${input.topic()}" data-url="${page.link(input.url("/api/v1" + path + "/export/jsonl", browseStart) + "&decode=true")}">JSON Lines</button>
+            <button type="button" data-export="csv" data-topic="${input.topic()}" data-url="${page.link(input.url("/api/v1" + path + "/export/csv", browseStart) + "&decode=true")}">CSV</button>
           </div>
         </div>
       </details>
@@ -61,7 +67,7 @@
         @for(var message : model.messages())
           <tr>
             <th scope="row">
-              <a href="${page.link(path + UrlBuilder.path(message.partition(), message.offset()))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
+              <a href="${page.link(input.formats().addTo(path + UrlBuilder.path(message.partition(), message.offset())))}" aria-label="Offset ${message.offset()} of partition ${message.partition()}">${message.offset()}</a>
               @template.messages.transaction(message.transaction())
             </th>
             <td>${message.partition()}</td>
@@ -96,6 +102,9 @@
       @elseif(input.hasFilter())
         <h2>No matching messages</h2>
         <p>None of the records that were read matches every filter.</p>
+      @elseif(input.until() != null)
+        <h2>No messages in this period</h2>
+        <p>Choose an earlier start or a later end.</p>
       @elseif(input.start() == Start.OFFSET || input.start() == Start.TIME)
         <h2>No messages from here on</h2>
         <p>Choose an earlier ${input.start() == Start.TIME ? "time" : "offset"}, or read from the newest.</p>

@@ -5,10 +5,22 @@
 @param RecordFieldDisplayText data
 @if(data == null)
   <span class="muted">null</span>
-@elseif(data.sizeBytes() == 0)
+@elseif(data.sizeBytes() == 0 && !data.isDecoded())
   <span class="muted">empty</span>
 @else
   <div class="mono message-preview ${data.format() == KeyValueDisplayFormat.JSON ? "indented" : ""}">${data.inline()}</div>
-  @if(data.binary())<span class="badge">Binary</span>@endif
+  !{var decoding = data.decoding();}
+  @if(decoding == null)
+    @if(data.binary())<span class="badge">Binary</span>@endif
+  @else
+    @if(!decoding.strings().isEmpty())<div class="mono muted message-preview">${String.join(" · ", decoding.strings())}</div>@endif
+    @if(decoding.schemaMissing())
+      <span class="badge warning" title="${decoding.problem()}">${decoding.schemaId() == null ? "Schema" : "Schema " + decoding.schemaId()} not available</span>
+    @elseif(decoding.problem() != null)
+      <div class="message-problem">@if(decoding.schemaId() != null)<span class="badge warning">Schema ${decoding.schemaId()}</span> @endif${decoding.problem()}</div>
+    @elseif(decoding.schemaId() != null)
+      <span class="badge" title="Schema id ${decoding.schemaId()}">${decoding.format()}</span>
+    @endif
+  @endif
   @if(data.truncated())<span class="badge">${bytes((long) data.sizeBytes())}</span>@endif
 @endif

@@ -20,6 +20,11 @@ public final class OffsetTimestampParser {
    * @throws ConsoleException if the text is neither
    */
   public static long parse(String text) {
+    return parse("time", text);
+  }
+
+  /** Like {@link #parse(String)}, for a parameter of another name. */
+  public static long parse(String parameter, String text) {
     String iso = text.strip().replace(' ', 'T');
     long millis;
     try {
@@ -38,7 +43,7 @@ public final class OffsetTimestampParser {
     }
     if (millis < 0 || millis > MAX_TIME_MS) {
       throw ConsoleException.badRequest(
-          "time must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the"
+          parameter + " must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the"
               + " epoch.");
     }
     return millis;

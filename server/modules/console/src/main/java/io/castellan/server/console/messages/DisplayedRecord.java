@@ -33,12 +33,10 @@ public record DisplayedRecord(
   /** A record header. Names need not be unique. */
   public record Header(String name, @Nullable RecordFieldDisplayText value) {}
 
-  static DisplayedRecord of(ScanEntry record, KeyValueDisplayFormat view) {
+  static DisplayedRecord of(ScanEntry record, RecordFormats formats) {
     TimestampType timestampType = record.batch().timestampType();
     Compression compression = record.batch().compression();
     boolean hasTimestamp = record.timestamp() >= 0;
-    KeyValueDisplayFormat headerView =
-        view == KeyValueDisplayFormat.JSON ? KeyValueDisplayFormat.AUTO : view;
     return new DisplayedRecord(
         record.partition(),
         record.offset(),
@@ -46,10 +44,10 @@ public record DisplayedRecord(
         hasTimestamp && timestampType != null ? timestampType.configName() : null,
         compression == null ? null : compression.codecName(),
         record.batch().transaction(),
-        RecordFieldDisplayText.of(record.key(), view),
-        RecordFieldDisplayText.of(record.value(), view),
+        RecordFieldDisplayText.of(record.key(), formats.key()),
+        RecordFieldDisplayText.of(record.value(), formats.value()),
         record.headers().stream()
-            .map(h -> new Header(h.name(), RecordFieldDisplayText.of(h.value(), headerView)))
+            .map(h -> new Header(h.name(), RecordFieldDisplayText.of(h.value(), formats.header())))
             .toList(),
         record.headerCount(),
         describeProblem(record));

@@ -55,6 +55,22 @@ final class JsonIndenter {
     return out.length() > maxLength ? null : out.toString();
   }
 
+  /** Returns JSON without the white space between its tokens. */
+  static String compact(String json) {
+    StringBuilder out = new StringBuilder();
+    boolean inString = false;
+    boolean escaped = false;
+    for (int i = 0; i < json.length(); i++) {
+      char c = json.charAt(i);
+      if (inString || c > ' ') {
+        out.append(c);
+      }
+      inString ^= c == '"' && !escaped;
+      escaped = !escaped && c == '\\';
+    }
+    return out.toString();
+  }
+
   private static boolean isJson(String text) {
     try (JsonParser parser = JSON.createParser(text)) {
       if (parser.nextToken() == null) {

@@ -1,5 +1,8 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.console.common.ConsoleException;
+import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import java.util.List;
@@ -15,25 +18,49 @@ public record MessageBrowserPage(
         boolean approximateOrder,
     TopicScanProgress progress,
     @OpenApiDescription("Where the next request continues") String cursor,
+    @OpenApiDescription("The only partition that was read, because exactKey belongs to it") @Nullable Integer keyPartition,
     List<String> warnings) {
 
   private static final int DEFAULT_LIMIT = 50;
   private static final int MAX_LIMIT = 500;
   private static final int PREVIEW_BYTES = 2_048;
 
+  /**
+   * What the browser gets: the page, or why a filter is invalid, to show beside the form.
+   *
+   * @param partitions the number of partitions of the topic
+   */
+  public record Outcome(@Nullable MessageBrowserPage page, @Nullable String error, int partitions) {}
+
+  static Outcome fetchOrExplain(
+      TopicMessageReader reader, UserSession session, MessageBrowserQuery query, RecordDecoder decoder) {
+    RecordFilter filter;
+    try {
+      filter = RecordFilter.of(query, decoder.timer());
+    } catch (ConsoleException e) {
+      return new Outcome(null, e.getMessage(), session.kafka().topic(query.topic()).partitions().size());
+    }
+    MessageBrowserPage page = fetch(reader, session, query, filter, decoder);
+    return new Outcome(page, null, page.partitions());
+  }
+
   static MessageBrowserPage fetch(
-      TopicMessageReader reader, UserSession session, MessageBrowserQuery query) {
+      TopicMessageReader reader, UserSession session, MessageBrowserQuery query, RecordDecoder decoder) {
+    return fetch(reader, session, query, RecordFilter.of(query, decoder.timer()), decoder);
+  }
+
+  private static MessageBrowserPage fetch(
+      TopicMessageReader reader, UserSession session, MessageBrowserQuery query, RecordFilter filter, RecordDecoder decoder) {
     int limit = query.limitOr(DEFAULT_LIMIT, MAX_LIMIT);
-    TopicMessageReader.Step step = reader.read(session.kafka(), query, limit, PREVIEW_BYTES);
-    KeyValueDisplayFormat view =
-        Objects.requireNonNullElse(query.view(), KeyValueDisplayFormat.AUTO);
+    TopicMessageReader.Step step = reader.read(session.kafka(), query, filter, decoder, limit, PREVIEW_BYTES);
     return new MessageBrowserPage(
-        step.scan().records().stream().map(record -> DisplayedRecord.of(record, view)).toList(),
+        step.scan().records().stream().map(record -> DisplayedRecord.of(record, query.formats())).toList(),
         limit,
         step.partitionCount(),
         !step.scan().sawAllPartitions(),
         step.progress(),
         step.cursor(),
-        step.warnings());
+        step.keyPartition(),
+        Stream.concat(step.warnings().stream(), Stream.ofNullable(filter.hint())).toList());
   }
 }

@@ -27,16 +27,24 @@ public record MessageBrowserQuery(
     @Nullable Long offset,
     @OpenApiDescription("ISO 8601, in UTC unless it has an offset, or milliseconds since the epoch")
         @Nullable String time,
+    @OpenApiDescription("Where reading ends, in the format of time; the end is included") @Nullable String until,
     @OpenApiDescription("A substring of the key") @Nullable String key,
     @OpenApiDescription("A substring of the value") @Nullable String value,
     @OpenApiDescription("A substring of a header, written as name=value") @Nullable String header,
+    @OpenApiDescription("The whole key, as keyView shows it") @Nullable String exactKey,
+    @OpenApiDescription("Look for exactKey everywhere, even if its partition is known") boolean allPartitions,
+    @OpenApiDescription("An RE2 regular expression to find in the key or the value") @Nullable String regex,
+    @OpenApiDescription("A CEL condition on key, value, headers, partition, offset and timestamp") @Nullable String where,
     @OpenApiDescription("Include the records of aborted and open transactions") boolean uncommitted,
     @Nullable KeyValueDisplayFormat view,
+    @OpenApiDescription("The default is view, or AUTO if that is a number or UUID") @Nullable KeyValueDisplayFormat keyView,
+    @OpenApiDescription("Export decoded keys and values, and not the stored bytes") boolean decode,
     @OpenApiDescription("The maximum number of records in the response") @Nullable Integer limit,
     @OpenApiDescription("From the previous response; repeat the other parameters with it")
         @Nullable String cursor) {
 
   private static final int MAX_FILTER_CHARS = 200;
+  private static final int MAX_EXPRESSION_CHARS = 500;
 
   /** The position in a topic at which the console starts reading records. */
   public enum Start {
@@ -66,7 +74,14 @@ public record MessageBrowserQuery(
     if (time != null) {
       OffsetTimestampParser.parse(time);
     }
-    if (Stream.of(key, value, header)
+    if (until != null) {
+      OffsetTimestampParser.parse("until", until);
+    }
+    if (Stream.of(exactKey, where).anyMatch(text -> text != null && text.length() > MAX_EXPRESSION_CHARS)) {
+      throw ConsoleException.badRequest(
+          "An expression or an exact key has at most " + MAX_EXPRESSION_CHARS + " characters.");
+    }
+    if (Stream.of(key, value, header, regex)
         .anyMatch(text -> text != null && text.length() > MAX_FILTER_CHARS)) {
       throw ConsoleException.badRequest(
           "A filter has at most " + MAX_FILTER_CHARS + " characters.");
@@ -85,7 +100,16 @@ public record MessageBrowserQuery(
 
   /** Returns whether the query filters records by key, value or header. */
   public boolean hasFilter() {
-    return key != null || value != null || header != null;
+    return Stream.of(key, value, header, exactKey, regex, where).anyMatch(Objects::nonNull);
+  }
+
+  /** Returns whether the query uses a field that the form hides at first. */
+  public boolean hasAdvancedFilter() {
+    return Stream.of(exactKey, regex, where, until).anyMatch(Objects::nonNull);
+  }
+
+  public RecordFormats formats() {
+    return RecordFormats.of(keyView, view, KeyValueDisplayFormat.AUTO);
   }
 
   /**
@@ -93,9 +117,18 @@ public record MessageBrowserQuery(
    * null if no time is set.
    */
   public @Nullable String localTime() {
+    return local(time);
+  }
+
+  /** Like {@link #localTime}, for the end time. */
+  public @Nullable String localUntil() {
+    return local(until);
+  }
+
+  private static @Nullable String local(@Nullable String time) {
     return time == null
         ? null
-        : LocalDateTime.ofInstant(Instant.ofEpochMilli(timeMs()), ZoneOffset.UTC).toString();
+        : LocalDateTime.ofInstant(Instant.ofEpochMilli(OffsetTimestampParser.parse(time)), ZoneOffset.UTC).toString();
   }
 
   /**
@@ -108,11 +141,17 @@ public record MessageBrowserQuery(
     parameters.put("from", start.name().toLowerCase(Locale.ROOT));
     parameters.put("offset", start == Start.OFFSET ? offset : null);
     parameters.put("time", start == Start.TIME ? time : null);
+    parameters.put("until", start == Start.LIVE ? null : until);
     parameters.put("key", key);
     parameters.put("value", value);
     parameters.put("header", header);
+    parameters.put("exactKey", exactKey);
+    parameters.put("allPartitions", allPartitions ? "true" : null);
+    parameters.put("regex", regex);
+    parameters.put("where", where);
     parameters.put("uncommitted", uncommitted ? "true" : null);
     parameters.put("view", view == null ? null : view.name().toLowerCase(Locale.ROOT));
+    parameters.put("keyView", keyView == null ? null : keyView.parameter());
     String url = path;
     for (Map.Entry<String, @Nullable Object> parameter : parameters.entrySet()) {
       url = UrlBuilder.withParameter(url, parameter.getKey(), parameter.getValue());

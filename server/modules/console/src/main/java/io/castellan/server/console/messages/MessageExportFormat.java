@@ -1,5 +1,6 @@
 package io.castellan.server.console.messages;
 
+import java.util.Locale;
 import io.castellan.server.console.web.ApiJson;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -40,10 +41,16 @@ enum MessageExportFormat {
     return this == CSV ? CSV_HEADER : "";
   }
 
-  /** Formats one record for the export file, including the line ending. */
-  String format(ScanEntry record) {
-    Encoded key = encode(record.key());
-    Encoded value = encode(record.value());
+  /**
+   * Formats one record for the export file, including the line ending.
+   *
+   * @param decode whether decoded text takes the place of the stored bytes
+   */
+  String format(ScanEntry record, boolean decode) {
+    Decoded decodedKey = decode && record.key() != null ? record.key().decoded() : null;
+    Decoded decodedValue = decode && record.value() != null ? record.value().decoded() : null;
+    Encoded key = encode(record.key(), decodedKey);
+    Encoded value = encode(record.value(), decodedValue);
     List<Map<String, @Nullable String>> headers = new ArrayList<>();
     for (ScanEntry.Header header : record.headers()) {
       Encoded encoded = encode(header.value());
@@ -67,8 +74,10 @@ enum MessageExportFormat {
         "problem",
         record.isTruncated()
             ? "The record is too large and was truncated."
-            : DisplayedRecord.describeProblem(record));
+            : record.problem() != null ? DisplayedRecord.describeProblem(record) : describe(decodedKey, decodedValue));
     if (this == JSONL) {
+      fields.compute("keySchemaId", (name, none) -> schemaId(decodedKey));
+      fields.compute("valueSchemaId", (name, none) -> schemaId(decodedValue));
       return ApiJson.write(fields) + "\n";
     }
     fields.put(
@@ -77,6 +86,30 @@ enum MessageExportFormat {
     return fields.values().stream()
         .map(MessageExportFormat::csvCell)
         .collect(Collectors.joining(",", "", "\r\n"));
+  }
+
+  private static @Nullable Integer schemaId(@Nullable Decoded decoded) {
+    return decoded == null ? null : decoded.schemaId();
+  }
+
+  private static @Nullable String describe(@Nullable Decoded key, @Nullable Decoded value) {
+    if (value != null && value.problem() != null && exportedText(value) == null) {
+      return "The value is not decoded. " + value.problem();
+    }
+    return key != null && key.problem() != null && exportedText(key) == null
+        ? "The key is not decoded. " + key.problem()
+        : null;
+  }
+
+  /** Without its schema only JSON is certain to be read right, and an export must lose nothing. */
+  private static @Nullable String exportedText(Decoded decoded) {
+    return !decoded.schemaMissing() || "JSON".equals(decoded.format()) ? decoded.text() : null;
+  }
+
+  private Encoded encode(ScanEntry.@Nullable Field field, @Nullable Decoded decoded) {
+    return decoded == null || exportedText(decoded) == null
+        ? encode(field)
+        : new Encoded(decoded.text(), String.valueOf(decoded.format()).toLowerCase(Locale.ROOT).replace(' ', '-'));
   }
 
   private Encoded encode(ScanEntry.@Nullable Field field) {

@@ -1,5 +1,7 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.console.web.RouteHandler;
+import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.FileDownloadResponse;
@@ -12,24 +14,27 @@ public final class MessageRoutes {
 
   private MessageRoutes() {}
 
-  record TopicName(String topic) {}
-
-  /**
-   * The data needed to display the form that produces a record: the topic and its partition count.
-   */
-  public record ProduceForm(String topic, int partitions) {}
-
   /** Registers the console's HTTP routes for reading, producing and exporting records. */
   public static void addTo(RouteTable routes, ClusterConnectionConfig cluster) {
     TopicMessageReader reader = new TopicMessageReader();
+    SchemaRegistry registry = new SchemaRegistry(cluster);
+    RouteHandler<MessageBrowserQuery, RecordDecoder> decoders =
+        (session, query) -> RecordDecoder.of(query.topic(), query.formats(), registry, session);
     routes
         .query(
             MESSAGES,
             "Browse, search or tail a topic's records",
             MessageBrowserQuery.class,
             MessageBrowserPage.class,
-            (session, query) -> MessageBrowserPage.fetch(reader, session, query))
-        .page("messages/list.jte");
+            (session, query) -> MessageBrowserPage.fetch(reader, session, query, decoders.handle(session, query)));
+    routes
+        .query(
+            MESSAGES,
+            "Show a topic's records, or why a filter is invalid",
+            MessageBrowserQuery.class,
+            MessageBrowserPage.Outcome.class,
+            (session, query) -> MessageBrowserPage.fetchOrExplain(reader, session, query, decoders.handle(session, query)))
+        .pageOnly("messages/search.jte");
     // The export routes must come before the route for a single record, whose {partition}/{offset}
     // pattern would match their paths too.
     for (MessageExportFormat format : MessageExportFormat.values()) {
@@ -38,7 +43,7 @@ public final class MessageRoutes {
           "Return the next part of an export as " + format,
           MessageBrowserQuery.class,
           TopicExportFileChunk.class,
-          (session, query) -> TopicExportFileChunk.fetch(reader, session, query, format));
+          (session, query) -> TopicExportFileChunk.fetch(reader, session, query, decoders.handle(session, query), format));
     }
     routes
         .query(
@@ -46,7 +51,7 @@ public final class MessageRoutes {
             "Show one record",
             SingleKafkaRecordReader.Selection.class,
             DisplayedRecord.class,
-            (session, input) -> SingleKafkaRecordReader.fetch(reader, session, input))
+            (session, input) -> SingleKafkaRecordReader.fetch(reader, session, input, RecordDecoder.of(input.topic(), input.formats(), registry, session)))
         .page("messages/details.jte");
     routes.query(
         MESSAGES + "/{partition}/{offset}/{part}",
@@ -58,11 +63,10 @@ public final class MessageRoutes {
         .query(
             MESSAGES + "/new",
             "Show the form for a new record",
-            TopicName.class,
+            ProduceForm.Source.class,
             ProduceForm.class,
             (session, input) ->
-                new ProduceForm(
-                    input.topic(), session.kafka().topic(input.topic()).partitions().size()))
+                ProduceForm.fetch(reader, registry, session, input))
         .pageOnly("messages/produce.jte");
 
     routes
@@ -71,7 +75,7 @@ public final class MessageRoutes {
             MESSAGES,
             "Produce a record",
             RecordProducer.NewMessage.class,
-            RecordProducer::produce)
+            (session, input) -> RecordProducer.produce(session, registry, input))
         .describedAs(
             input ->
                 "Produce a "
@@ -85,5 +89,17 @@ public final class MessageRoutes {
                         + " deleted."
                     : null)
         .thenShow(input -> UrlBuilder.path("topics", input.topic(), "messages"));
+    routes
+        .action(
+            "POST",
+            MESSAGES + "/{partition}/{offset}/copy",
+            "Produce a record again, to its own topic or another",
+            RecordProducer.Copy.class,
+            (session, input) -> RecordProducer.copy(reader, session, input))
+        .describedAs(
+            input ->
+                "Copy offset %d of %s-%d to topic %s".formatted(input.offset(), input.topic(), input.partition(), input.target()))
+        .confirm(input -> "Consumers will process it as a new record. In a compacted topic, it replaces the current record of its key.")
+        .thenShow(input -> UrlBuilder.path("topics", input.target(), "messages"));
   }
 }

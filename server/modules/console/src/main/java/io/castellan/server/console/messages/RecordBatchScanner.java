@@ -1,5 +1,8 @@
 package io.castellan.server.console.messages;
 
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
@@ -23,6 +26,16 @@ final class RecordBatchScanner {
    * @param complete false if the batch may hold further matching records after these
    */
   record Matches(Collection<ScanEntry> records, boolean complete) {}
+
+  /**
+   * A matching record. It is decoded only at the end of its batch, because a backward scan drops
+   * most matches again.
+   */
+  private record Match(ScanEntry entry, @Nullable StoredFields toDecode) {
+    int retainedBytes() {
+      return entry.retainedBytes() + (toDecode == null ? 0 : toDecode.sizeBytes());
+    }
+  }
 
   RecordBatchScanner(int partition, TopicScanOptions options, RecordScanLimiter budget) {
     this.partition = partition;
@@ -58,8 +71,8 @@ final class RecordBatchScanner {
             && reader.next()) {
           Record record = reader.record();
           long offset = record.offset();
-          if (offset >= nextOffset && offset <= lastOffset && options.filter().matches(record)) {
-            matches.add(ScanEntry.copyOf(partition, record, attributes, options.maxFieldBytes()));
+          if (offset >= nextOffset && offset <= lastOffset && isSelected(record)) {
+            matches.add(copy(record, attributes));
           }
           nextOffset = Math.max(nextOffset, offset + 1);
           expandedBytes += record.sizeInBytes();
@@ -80,9 +93,21 @@ final class RecordBatchScanner {
       budget.addScanned(expandedBytes);
     }
     if (problem != null && nextOffset <= lastOffset && matches.wantsMore()) {
-      matches.add(ScanEntry.unreadable(partition, nextOffset, lastOffset, problem));
+      matches.add(new Match(ScanEntry.unreadable(partition, nextOffset, lastOffset, problem), null));
     }
     return matches.result();
+  }
+
+  private boolean isSelected(Record record) {
+    return options.filter().isEmpty()
+        || options.filter().matches(new Candidate(partition, record, options.decoder()));
+  }
+
+  private Match copy(Record record, ScanEntry.BatchAttributes attributes) {
+    StoredFields fields = StoredFields.of(record);
+    return new Match(
+        ScanEntry.copyOf(partition, record, attributes, options.maxFieldBytes()),
+        options.decoder().mayDecode(fields) ? fields.copy() : null);
   }
 
   private static ScanEntry.BatchAttributes attributes(
@@ -99,7 +124,7 @@ final class RecordBatchScanner {
    * matches, and a backward scan keeps the last ones.
    */
   private final class Collector {
-    private final Deque<ScanEntry> records = new ArrayDeque<>();
+    private final Deque<Match> records = new ArrayDeque<>();
     private final int maxRecords;
     private long bytes;
     private boolean complete = true;
@@ -113,7 +138,7 @@ final class RecordBatchScanner {
       return options.newestFirst() || complete;
     }
 
-    void add(ScanEntry record) {
+    void add(Match record) {
       bytes += record.retainedBytes();
       if (options.newestFirst()) {
         records.addFirst(record);
@@ -129,8 +154,27 @@ final class RecordBatchScanner {
     }
 
     Matches result() {
-      budget.addRetained(bytes);
-      return new Matches(records, complete);
+      List<ScanEntry> entries = new ArrayList<>();
+      WorkTimer timer = options.decoder().timer();
+      long retained = 0;
+      for (Match match : records) {
+        ScanEntry entry = match.entry();
+        if (match.toDecode() != null) {
+          // With a filter, stopping here would make the next request filter the batch again.
+          if (!entries.isEmpty()
+              && (retained >= RecordScanLimiter.MAX_RETAINED_BYTES || (timer.isSpent() && options.filter().isEmpty()))) {
+            break;
+          }
+          entry = entry.decode(match.toDecode(), options.decoder(), options.maxFieldBytes());
+        }
+        retained += entry.retainedBytes();
+        entries.add(entry);
+      }
+      budget.addRetained(retained);
+      if (timer.isSpent()) {
+        budget.exhaust();
+      }
+      return new Matches(entries, complete && entries.size() == records.size());
     }
   }
 }

@@ -1,5 +1,7 @@
 package io.castellan.server.console.messages;
 
+import java.util.List;
+import java.util.stream.Stream;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
@@ -15,7 +17,8 @@ public record RecordFieldDisplayText(
     String text,
     int sizeBytes,
     @OpenApiDescription("Whether the bytes are not UTF-8 text") boolean binary,
-    @OpenApiDescription("Whether the text shows only the first bytes") boolean truncated) {
+    @OpenApiDescription("Whether the text shows only the first bytes") boolean truncated,
+    @OpenApiDescription("Null unless the bytes have a schema or are read as a number") @Nullable Decoding decoding) {
 
   /**
    * The maximum number of bytes of a key or value to show in hexadecimal. The limit is low because
@@ -24,6 +27,21 @@ public record RecordFieldDisplayText(
   private static final int MAX_HEX_BYTES = 256 << 10;
 
   private static final int BYTES_PER_LINE = 16;
+
+  /** The shortest run of printable characters that is taken for text in binary data. */
+  private static final int MIN_READABLE_CHARS = 3;
+
+  /** How a key or value was decoded, or why it was not. */
+  public record Decoding(
+      @OpenApiDescription("What the text was decoded from, such as Avro; null if it shows the stored bytes") @Nullable String format,
+      @Nullable Integer schemaId,
+      @OpenApiDescription("Whether the schema could not be loaded, so that any format is a guess") boolean schemaMissing,
+      @Nullable String problem,
+      @OpenApiDescription("The text found in bytes whose schema is missing") List<String> strings) {}
+
+  RecordFieldDisplayText(KeyValueDisplayFormat format, String text, int sizeBytes, boolean binary, boolean truncated) {
+    this(format, text, sizeBytes, binary, truncated, null);
+  }
 
   /** Formats the first bytes of a message body of the given size as JSON, text or hex. */
   public static RecordFieldDisplayText ofBody(byte[] prefix, int size) {
@@ -36,6 +54,39 @@ public record RecordFieldDisplayText(
     if (field == null) {
       return null;
     }
+    Decoded decoded = field.decoded();
+    return decoded == null ? ofBytes(field, view) : ofDecoded(field, decoded, view);
+  }
+
+  private static RecordFieldDisplayText ofDecoded(ScanEntry.Field field, Decoded decoded, KeyValueDisplayFormat view) {
+    String text = decoded.text();
+    List<String> strings = text == null && decoded.schemaMissing() ? strings(field) : List.of();
+    var decoding = new Decoding(decoded.format(), decoded.schemaId(), decoded.schemaMissing(), decoded.problem(), strings);
+    if (text == null) {
+      RecordFieldDisplayText raw = ofBytes(field, view);
+      return new RecordFieldDisplayText(raw.format, raw.text, raw.sizeBytes, raw.binary, raw.truncated, decoding);
+    }
+    String json = view == KeyValueDisplayFormat.JSON && !decoded.truncated() ? JsonIndenter.indent(text) : null;
+    return new RecordFieldDisplayText(
+        json == null ? KeyValueDisplayFormat.TEXT : KeyValueDisplayFormat.JSON,
+        json == null ? text : json,
+        field.size(),
+        decodeText(field) == null,
+        decoded.truncated(),
+        decoding);
+  }
+
+  private static List<String> strings(ScanEntry.Field field) {
+    String text = new String(field.bytes(), 0, Math.min(field.bytes().length, MAX_HEX_BYTES), StandardCharsets.UTF_8);
+    return Stream.of(text.split("[\\p{C}\\uFFFD]+")).filter(run -> run.length() >= MIN_READABLE_CHARS).toList();
+  }
+
+  /** Returns whether the text is decoded, and not the stored bytes. */
+  public boolean isDecoded() {
+    return decoding != null && decoding.format() != null;
+  }
+
+  private static RecordFieldDisplayText ofBytes(ScanEntry.Field field, KeyValueDisplayFormat view) {
     byte[] bytes = field.bytes();
     String text = decodeText(field);
     if (view == KeyValueDisplayFormat.HEX || (text == null && view != KeyValueDisplayFormat.TEXT)) {

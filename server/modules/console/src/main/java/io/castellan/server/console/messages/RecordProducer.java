@@ -1,5 +1,9 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.server.schemas.Framing;
+import io.castellan.server.schemas.InvalidDataException;
+import io.castellan.server.console.schemas.RegistryClient;
+import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -24,7 +28,7 @@ import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
-/** Produces a record. */
+/** Produces a new record, or a copy of one. */
 final class RecordProducer {
   /** The first Produce version that carries record batches. */
   private static final int MIN_VERSION = 3;
@@ -37,25 +41,26 @@ final class RecordProducer {
 
   private RecordProducer() {}
 
-  enum Encoding {
-    TEXT,
-    HEX
-  }
-
   record NewMessage(
       String topic,
       @OpenApiDescription(
               "The default is the key's partition as in the Java producer, or a random one")
           @Nullable Integer partition,
       @Nullable String key,
-      @OpenApiDescription("The default is TEXT") @Nullable Encoding keyEncoding,
+      @OpenApiDescription("The default is TEXT") @Nullable FieldEncoding keyEncoding,
+      @OpenApiDescription("For SCHEMA: its latest version is used. The default is TOPIC-key") @Nullable String keySubject,
+      @OpenApiDescription("For SCHEMA, in place of a subject") @Nullable Integer keySchemaId,
+      @OpenApiDescription("For a Protobuf SCHEMA; the default is the first message") @Nullable String keyMessage,
       @OpenApiDescription("The default is an empty value") @Nullable String value,
-      @OpenApiDescription("The default is TEXT") @Nullable Encoding valueEncoding,
+      @OpenApiDescription("The default is TEXT") @Nullable FieldEncoding valueEncoding,
+      @OpenApiDescription("For SCHEMA: its latest version is used. The default is TOPIC-value") @Nullable String valueSubject,
+      @OpenApiDescription("For SCHEMA, in place of a subject") @Nullable Integer valueSchemaId,
+      @OpenApiDescription("For a Protobuf SCHEMA; the default is the first message") @Nullable String valueMessage,
       @OpenApiDescription("Send a null value") boolean tombstone,
       @OpenApiDescription("Lines of name=value; a name alone has a null value")
           List<String> headers,
       @OpenApiDescription("The encoding of header values; the default is TEXT")
-          @Nullable Encoding headerEncoding) {
+          @Nullable FieldEncoding headerEncoding) {
     NewMessage {
       if (tombstone && value != null) {
         throw ConsoleException.badRequest(
@@ -64,19 +69,79 @@ final class RecordProducer {
     }
   }
 
-  static String produce(UserSession session, NewMessage input) {
-    byte[] key = input.key() == null ? null : decode("key", input.key(), input.keyEncoding());
-    byte[] value =
-        input.tombstone()
-            ? null
-            : decode("value", Objects.requireNonNullElse(input.value(), ""), input.valueEncoding());
+  record Copy(
+      String topic,
+      int partition,
+      long offset,
+      @OpenApiDescription("The default is the record's own topic") @Nullable String toTopic,
+      @OpenApiDescription("The default is the record's own in its own topic, and otherwise as for a new record") @Nullable Integer toPartition,
+      @OpenApiDescription("Keep the record's timestamp, instead of using the current time") boolean keepTimestamp) {
+    String target() {
+      return toTopic == null ? topic : toTopic.strip();
+    }
+  }
+
+  static String produce(UserSession session, SchemaRegistry registry, NewMessage input) {
+    byte[] key = null;
+    if (input.key() != null) {
+      String subject = Objects.requireNonNullElse(input.keySubject(), input.topic() + "-key");
+      key =
+          input.keyEncoding() == FieldEncoding.SCHEMA
+              ? encode(registry.client(session), "key", input.key(), subject, input.keySchemaId(), input.keyMessage())
+              : encode("key", input.key(), input.keyEncoding());
+    }
+    byte[] value = null;
+    if (!input.tombstone()) {
+      String text = Objects.requireNonNullElse(input.value(), "");
+      String subject = Objects.requireNonNullElse(input.valueSubject(), input.topic() + "-value");
+      value =
+          input.valueEncoding() == FieldEncoding.SCHEMA
+              ? encode(registry.client(session), "value", text, subject, input.valueSchemaId(), input.valueMessage())
+              : encode("value", text, input.valueEncoding());
+    }
+    return "Produced the record to "
+        + send(session, input.topic(), input.partition(), System.currentTimeMillis(), key, value, headers(input));
+  }
+
+  /** Produces a record's key, value and headers again, byte for byte. */
+  static String copy(TopicMessageReader reader, UserSession session, Copy input) {
+    ScanEntry record =
+        SingleKafkaRecordReader.readStored(reader, session, input.topic(), input.partition(), input.offset());
+    if (record.isTruncated()) {
+      throw new ConsoleException(422, "The record has more headers than the console reads, so it cannot copy it.");
+    }
+    boolean staysInPartition = input.toPartition() == null && input.target().equals(input.topic());
+    return "Copied the record to topic " + input.target() + ", "
+        + send(
+            session,
+            input.target(),
+            staysInPartition ? Integer.valueOf(input.partition()) : input.toPartition(),
+            input.keepTimestamp() ? record.timestamp() : System.currentTimeMillis(),
+            bytes(record.key()),
+            bytes(record.value()),
+            record.headers().stream().map(h -> new RecordHeader(h.name(), bytes(h.value()))).toList());
+  }
+
+  private static byte @Nullable [] bytes(ScanEntry.@Nullable Field field) {
+    return field == null ? null : field.bytes();
+  }
+
+  /** Returns where the record was written, as the end of a sentence. */
+  private static String send(
+      UserSession session,
+      String name,
+      @Nullable Integer chosenPartition,
+      long timestampMs,
+      byte @Nullable [] key,
+      byte @Nullable [] value,
+      List<RecordHeader> headers) {
     ByteBuf batch = Unpooled.buffer();
     RecordBatchBuilder builder = new RecordBatchBuilder(batch);
-    builder.append(System.currentTimeMillis(), key, value, headers(input));
+    builder.append(timestampMs, key, value, headers);
     builder.finish();
 
-    Metadata.Response.Topic topic = session.kafka().topic(input.topic());
-    int partition = input.partition() != null ? input.partition() : choosePartition(topic, key);
+    Metadata.Response.Topic topic = session.kafka().topic(name);
+    int partition = chosenPartition != null ? chosenPartition : choosePartition(topic, key);
     int leader = TopicOffsets.partitionOf(topic, partition).leaderId();
     if (leader < 0) {
       throw ConsoleException.unavailable(
@@ -89,7 +154,7 @@ final class RecordProducer {
             KafkaClusterClient.ADMIN_TIMEOUT_MS,
             List.of(
                 new Produce.Request.TopicProduceData(
-                    input.topic(),
+                    name,
                     Uuid.ZERO,
                     List.of(
                         new Produce.Request.PartitionProduceData(
@@ -105,8 +170,8 @@ final class RecordProducer {
             .partitionResponses()
             .get(0);
     KafkaErrorTranslator.check(
-        result.errorCode(), errorMessage(result), "produce to topic " + input.topic());
-    return "Produced the record to partition "
+        result.errorCode(), errorMessage(result), "produce to topic " + name);
+    return "partition "
         + partition
         + " at offset "
         + result.baseOffset()
@@ -157,20 +222,23 @@ final class RecordProducer {
       headers.add(
           new RecordHeader(
               parts[0].strip(),
-              parts.length == 1 ? null : decode(field, parts[1], input.headerEncoding())));
+              parts.length == 1 ? null : encode(field, parts[1], input.headerEncoding())));
     }
     return headers;
   }
 
-  private static byte[] decode(String field, String text, @Nullable Encoding encoding) {
-    if (encoding != Encoding.HEX) {
-      return text.getBytes(StandardCharsets.UTF_8);
-    }
+  private static byte[] encode(String field, String text, @Nullable FieldEncoding encoding) {
+    return Objects.requireNonNullElse(encoding, FieldEncoding.TEXT).encode(field, text);
+  }
+
+  /** Encodes JSON behind a schema id, as Confluent's serializers do. */
+  private static byte[] encode(
+      RegistryClient registry, String field, String json, String subject, @Nullable Integer schemaId, @Nullable String message) {
+    int id = schemaId != null ? schemaId : registry.version(subject, null).id();
     try {
-      return HexFormat.of().parseHex(text.replaceAll("\\s", "").replaceFirst("^0[xX]", ""));
-    } catch (IllegalArgumentException e) {
-      throw ConsoleException.badRequest(
-          field + " is not hexadecimal. Write two digits for each byte, such as 00 ff 1a.");
+      return Framing.frame(id, registry.schema(id).encode(json, message));
+    } catch (InvalidDataException e) {
+      throw ConsoleException.badRequest("The " + field + " does not match schema " + id + ": " + e.getMessage());
     }
   }
 }

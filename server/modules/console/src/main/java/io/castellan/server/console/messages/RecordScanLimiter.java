@@ -15,6 +15,9 @@ final class RecordScanLimiter {
    */
   static final int MAX_RECORD_BYTES = Math.min(Expansion.maxForRequest(0), 32 << 20);
 
+  /** The maximum size of a key or value that the console decodes or exports, and of its text. */
+  static final int MAX_DECODED_BYTES = Math.min(4 << 20, MAX_RECORD_BYTES / 4);
+
   /** The bytes to request from all brokers together in one round of fetches. */
   static final int FETCH_BYTES = 4 << 20;
 
@@ -50,6 +53,11 @@ final class RecordScanLimiter {
 
   void addRetained(long bytes) {
     retainedBytes += bytes;
+  }
+
+  /** Ends the scan after the current batch. */
+  void exhaust() {
+    scannedBytes = MAX_SCANNED_BYTES;
   }
 
   boolean isOutOfBytes() {

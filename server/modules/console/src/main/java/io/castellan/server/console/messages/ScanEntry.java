@@ -57,7 +57,11 @@ record ScanEntry(
    * A record key or value, possibly truncated. {@code prefix} holds its first bytes, and {@code
    * size} is its full length.
    */
-  record Field(ByteBuf prefix, int size) {
+  record Field(ByteBuf prefix, int size, @Nullable Decoded decoded) {
+    Field(ByteBuf prefix, int size) {
+      this(prefix, size, null);
+    }
+
     static Field copyOf(ByteBuf bytes, int maxBytes) {
       int size = bytes.readableBytes();
       return new Field(
@@ -109,6 +113,21 @@ record ScanEntry(
         null);
   }
 
+  /** Returns this record with its key and value decoded, each to at most {@code maxChars}. */
+  ScanEntry decode(StoredFields fields, RecordDecoder decoder, int maxChars) {
+    return new ScanEntry(
+        partition, offset, lastOffset, timestamp, batch,
+        with(key, decoder.key(fields), maxChars),
+        with(value, decoder.value(fields), maxChars),
+        headers, headerCount, problem);
+  }
+
+  private static @Nullable Field with(@Nullable Field field, @Nullable Decoded decoded, int maxChars) {
+    return field == null || decoded == null
+        ? field
+        : new Field(field.prefix(), field.size(), decoded.truncate(maxChars));
+  }
+
   static ScanEntry unreadable(int partition, long offset, long lastOffset, String problem) {
     BatchAttributes unknown = new BatchAttributes(TransactionStatus.NONE, null, null);
     return new ScanEntry(
@@ -139,6 +158,10 @@ record ScanEntry(
   }
 
   private static int length(@Nullable Field field) {
-    return field == null ? 0 : field.bytes().length;
+    if (field == null) {
+      return 0;
+    }
+    String decoded = field.decoded() == null ? null : field.decoded().text();
+    return field.bytes().length + (decoded == null ? 0 : decoded.length());
   }
 }

@@ -19,7 +19,12 @@ public final class SingleKafkaRecordReader {
       String topic,
       int partition,
       long offset,
-      @OpenApiDescription("The default is JSON") @Nullable KeyValueDisplayFormat view) {}
+      @OpenApiDescription("The default is JSON") @Nullable KeyValueDisplayFormat view,
+      @OpenApiDescription("The default is view, or JSON if that is a number or UUID") @Nullable KeyValueDisplayFormat keyView) {
+    public RecordFormats formats() {
+      return RecordFormats.of(keyView, view, KeyValueDisplayFormat.JSON);
+    }
+  }
 
   enum Part {
     KEY,
@@ -28,25 +33,26 @@ public final class SingleKafkaRecordReader {
 
   record PartSelection(String topic, int partition, long offset, Part part) {}
 
-  static DisplayedRecord fetch(TopicMessageReader reader, UserSession session, Selection input) {
+  static DisplayedRecord fetch(TopicMessageReader reader, UserSession session, Selection input, RecordDecoder decoder) {
     return DisplayedRecord.of(
         reader.readOne(
-            session.kafka(), input.topic(), input.partition(), input.offset(), MAX_SHOWN_BYTES),
-        Objects.requireNonNullElse(input.view(), KeyValueDisplayFormat.JSON));
+            session.kafka(), input.topic(), input.partition(), input.offset(), decoder, MAX_SHOWN_BYTES),
+        input.formats());
+  }
+
+  /** Reads all of a record's key and value, without decoding them. */
+  static ScanEntry readStored(TopicMessageReader reader, UserSession session, String topic, int partition, long offset) {
+    ScanEntry record =
+        reader.readOne(session.kafka(), topic, partition, offset, RecordDecoder.none(), RecordScanLimiter.MAX_RECORD_BYTES);
+    if (record.problem() != null) {
+      throw new ConsoleException(422, record.problem());
+    }
+    return record;
   }
 
   static FileDownloadResponse download(
       TopicMessageReader reader, UserSession session, PartSelection input) {
-    ScanEntry record =
-        reader.readOne(
-            session.kafka(),
-            input.topic(),
-            input.partition(),
-            input.offset(),
-            RecordScanLimiter.MAX_RECORD_BYTES);
-    if (record.problem() != null) {
-      throw new ConsoleException(422, record.problem());
-    }
+    ScanEntry record = readStored(reader, session, input.topic(), input.partition(), input.offset());
     String part = input.part().name().toLowerCase(Locale.ROOT);
     ScanEntry.Field field = input.part() == Part.KEY ? record.key() : record.value();
     if (field == null) {

@@ -15,20 +15,21 @@ record TopicExportFileChunk(
     List<String> warnings) {
 
   private static final int MAX_RECORDS = 5_000;
-  private static final int MAX_FIELD_BYTES =
-      Math.min(4 << 20, RecordScanLimiter.MAX_RECORD_BYTES / 4);
 
   static TopicExportFileChunk fetch(
       TopicMessageReader reader,
       UserSession session,
       MessageBrowserQuery query,
-      MessageExportFormat format) {
+      RecordDecoder decoder, MessageExportFormat format) {
     TopicMessageReader.Step step =
         reader.read(
-            session.kafka(), query, query.limitOr(MAX_RECORDS, MAX_RECORDS), MAX_FIELD_BYTES);
+            session.kafka(), query,
+            RecordFilter.of(query, decoder.timer()),
+            query.decode() || query.hasFilter() ? decoder : RecordDecoder.none(),
+            query.limitOr(MAX_RECORDS, MAX_RECORDS), RecordScanLimiter.MAX_DECODED_BYTES);
     List<ScanEntry> records = step.scan().records();
     StringBuilder content = new StringBuilder(query.cursor() == null ? format.fileHeader() : "");
-    records.forEach(record -> content.append(format.format(record)));
+    records.forEach(record -> content.append(format.format(record, query.decode())));
     return new TopicExportFileChunk(
         content.toString(),
         records.size(),

@@ -1,5 +1,8 @@
 package io.castellan.server.console.messages;
 
+import java.util.Comparator;
+import org.jspecify.annotations.Nullable;
+import io.castellan.server.console.common.OffsetTimestampParser;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
@@ -33,6 +36,12 @@ final class TopicMessageReader {
    */
   private static final int MAX_LIVE_BACKLOG = 1_000;
 
+  /** How much of a topic is read to learn how its keys are partitioned. */
+  private static final int SAMPLED_PARTITIONS = 8;
+
+  private static final int SAMPLED_RECORDS = 100;
+  private static final int SAMPLED_KEY_BYTES = 1_024;
+
   private final Semaphore scans = new Semaphore(MAX_CONCURRENT_SCANS, true);
   private final CursorCodec cursors = new CursorCodec();
 
@@ -40,16 +49,18 @@ final class TopicMessageReader {
    * The result of one request to read a topic.
    *
    * @param cursor the position at which the next request continues
+   * @param keyPartition the only partition that was read, because it has the query's exact key
    */
   record Step(
       TopicScanResult scan,
       int partitionCount,
       TopicScanProgress progress,
       String cursor,
+      @Nullable Integer keyPartition,
       List<String> warnings) {}
 
   /** Reads the next records that a query selects. */
-  Step read(KafkaClusterClient kafka, MessageBrowserQuery query, int limit, int maxFieldBytes) {
+  Step read(KafkaClusterClient kafka, MessageBrowserQuery query, RecordFilter filter, RecordDecoder decoder, int limit, int maxFieldBytes) {
     Map<Integer, Long> positions =
         query.cursor() == null ? new HashMap<>() : cursors.decode(query.cursor());
     TopicOffsets offsets = TopicOffsets.fetch(kafka, query.topic(), query.partition());
@@ -59,19 +70,22 @@ final class TopicMessageReader {
     Set<String> warnings = new LinkedHashSet<>(offsets.warnings());
     List<PartitionOffsetRange> ranges =
         ranges(kafka, query, offsets, positions, newestFirst, warnings);
+    Integer keyPartition = keyPartition(kafka, query, offsets, positions);
+    if (keyPartition != null) {
+      ranges = ranges.stream().filter(range -> range.partition() == keyPartition).toList();
+    }
     long backlog = size(ranges);
     if (live && !newestFirst && !query.hasFilter() && backlog > MAX_LIVE_BACKLOG) {
       ranges = newestOf(ranges, limit);
     }
 
-    RecordSubstringFilter filter =
-        new RecordSubstringFilter(query.key(), query.value(), query.header());
     TopicScanResult scan =
         scan(
             kafka,
             offsets,
             ranges,
-            new TopicScanOptions(newestFirst, filter, query.uncommitted(), limit, maxFieldBytes));
+            new TopicScanOptions(newestFirst, filter, decoder, query.uncommitted(), limit, maxFieldBytes));
+    warnings.addAll(decoder.warnings());
 
     boolean startsTail = live && newestFirst;
     for (PartitionOffsetRange range : startsTail ? ranges : scan.remaining()) {
@@ -93,12 +107,39 @@ final class TopicMessageReader {
             backlog - size(ranges),
             query.uncommitted() ? 0 : Math.max(0, unstable));
     return new Step(
-        scan, offsets.partitionCount(), progress, cursors.encode(positions), List.copyOf(warnings));
+        scan, offsets.partitionCount(), progress, cursors.encode(positions), keyPartition, List.copyOf(warnings));
+  }
+
+  /** Returns the partition of the query's exact key, or null if all must be read. */
+  private @Nullable Integer keyPartition(
+      KafkaClusterClient kafka, MessageBrowserQuery query, TopicOffsets offsets, Map<Integer, Long> positions) {
+    if (query.exactKey() == null || query.allPartitions() || query.partition() != null || offsets.partitionCount() == 1) {
+      return null;
+    }
+    ExactKey key = new ExactKey(query.exactKey(), query.formats().key());
+    if (query.cursor() != null) { // The first request has decided.
+      return positions.size() == 1 ? positions.keySet().iterator().next() : null;
+    }
+    // The first partitions are the oldest, so they show whether others were added later.
+    List<PartitionOffsetRange> ranges =
+        offsets.available().stream()
+            .map(b -> new PartitionOffsetRange(b.partition(), b.logStartOffset(), b.lastStableOffset(), b.lastStableOffset()))
+            .filter(range -> range.size() > 0)
+            .sorted(Comparator.comparingInt(PartitionOffsetRange::partition))
+            .limit(SAMPLED_PARTITIONS)
+            .toList();
+    List<ScanEntry> sample = new ArrayList<>();
+    for (boolean newestFirst : List.of(false, true)) {
+      var options = new TopicScanOptions(newestFirst, RecordFilter.ALL, RecordDecoder.none(), false, SAMPLED_RECORDS, SAMPLED_KEY_BYTES);
+      sample.addAll(scan(kafka, offsets, ranges, options).records());
+    }
+    Integer partition = key.locate(sample, offsets.partitionCount());
+    return offsets.available().size() == offsets.partitionCount() ? partition : null;
   }
 
   /** Reads the record at an offset, whatever the outcome of its transaction. */
   ScanEntry readOne(
-      KafkaClusterClient kafka, String topic, int partition, long offset, int maxFieldBytes) {
+      KafkaClusterClient kafka, String topic, int partition, long offset, RecordDecoder decoder, int maxFieldBytes) {
     TopicOffsets offsets = TopicOffsets.fetch(kafka, topic, partition);
     if (offsets.available().isEmpty()) {
       throw ConsoleException.unavailable(
@@ -119,7 +160,7 @@ final class TopicMessageReader {
             offsets,
             List.of(
                 new PartitionOffsetRange(partition, offset, offset + 1, bounds.lastStableOffset())),
-            new TopicScanOptions(false, RecordSubstringFilter.ALL, true, 1, maxFieldBytes));
+            new TopicScanOptions(false, RecordFilter.ALL, decoder, true, 1, maxFieldBytes));
     String error = scan.errors().get(partition);
     if (error != null) {
       throw ConsoleException.unavailable(error);
@@ -175,10 +216,17 @@ final class TopicMessageReader {
             ? PartitionOffsetLookup.fetch(
                 kafka, List.of(offsets.selected()), query.timeMs(), warnings::add)
             : Map.of();
+    Map<PartitionId, Long> afterUntil =
+        query.until() == null
+            ? Map.of()
+            : PartitionOffsetLookup.fetch(
+                kafka, List.of(offsets.selected()), OffsetTimestampParser.parse(query.until()) + 1, warnings::add);
     List<PartitionOffsetRange> ranges = new ArrayList<>();
     for (TopicOffsets.Bounds bounds : offsets.available()) {
       long start = bounds.logStartOffset();
-      long end = query.uncommitted() ? bounds.highWatermark() : bounds.lastStableOffset();
+      PartitionId id = new PartitionId(query.topic(), bounds.partition());
+      long visible = query.uncommitted() ? bounds.highWatermark() : bounds.lastStableOffset();
+      long end = Math.max(start, Math.min(visible, afterUntil.getOrDefault(id, visible)));
       long initial =
           switch (query.start()) {
             case NEWEST, LIVE -> newestFirst ? end : start;
@@ -186,7 +234,7 @@ final class TopicMessageReader {
             case OFFSET -> Objects.requireNonNull(query.offset());
             case TIME ->
                 atTime.getOrDefault(
-                    new PartitionId(query.topic(), bounds.partition()), bounds.highWatermark());
+                    id, bounds.highWatermark());
           };
       long position = Math.max(start, positions.getOrDefault(bounds.partition(), initial));
       ranges.add(

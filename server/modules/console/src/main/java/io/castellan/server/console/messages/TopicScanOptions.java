@@ -9,7 +9,8 @@ package io.castellan.server.console.messages;
  */
 record TopicScanOptions(
     boolean newestFirst,
-    RecordSubstringFilter filter,
+    RecordFilter filter,
+ RecordDecoder decoder,
     boolean uncommitted,
     int limit,
     int maxFieldBytes) {}

@@ -129,7 +129,7 @@ class TopicScanResultTest {
 
     List<ScanEntry> found =
         readAll(
-            new TopicScanOptions(false, new RecordSubstringFilter(null, "X", null), false, 50, 64),
+            new TopicScanOptions(false, contains("X"), RecordDecoder.none(), false, 50, 64),
             0);
 
     assertEquals(List.of(0L, 2L, 67L, 103L), offsets(found));
@@ -145,7 +145,7 @@ class TopicScanResultTest {
     }
     AtomicLong clock = new AtomicLong();
     TopicScanOptions options =
-        new TopicScanOptions(false, new RecordSubstringFilter("absent", null, null), false, 50, 64);
+        new TopicScanOptions(false, contains("absent"), RecordDecoder.none(), false, 50, 64);
 
     TopicScanResult scan =
         TopicScanResult.run(
@@ -268,7 +268,12 @@ class TopicScanResultTest {
   }
 
   private static TopicScanOptions options(boolean newestFirst, int limit) {
-    return new TopicScanOptions(newestFirst, RecordSubstringFilter.ALL, false, limit, 64);
+    return new TopicScanOptions(newestFirst, RecordFilter.ALL, RecordDecoder.none(), false, limit, 64);
+  }
+
+  private static RecordFilter contains(String text) {
+    Substring substring = new Substring(text, KeyValueDisplayFormat.AUTO);
+    return new RecordFilter(List.of(record -> substring.isIn(record.value())), null);
   }
 
   private static List<Long> offsets(List<ScanEntry> records) {

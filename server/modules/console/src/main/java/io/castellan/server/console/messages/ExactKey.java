@@ -1,0 +1,100 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.server.console.web.ApiJson;
+import io.netty.buffer.ByteBuf;
+import java.util.zip.CRC32;
+import java.util.HashSet;
+import io.castellan.server.kafkaclient.KeyPartitioner;
+import java.util.List;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.nio.charset.StandardCharsets;
+import java.util.function.ToIntBiFunction;
+import io.netty.buffer.Unpooled;
+
+/** A whole key to find, written as the console shows it. */
+final class ExactKey {
+  /** The odds against a sample agreeing with a partitioner by chance that count as proof. */
+  private static final double MIN_ODDS = 100;
+
+  /** The defaults of the Java producer and KafkaJS, and of librdkafka. */
+  private static final List<ToIntBiFunction<byte[], Integer>> PARTITIONERS =
+      List.of(KeyPartitioner::partitionOf, ExactKey::crc32Partition);
+
+  private final String text;
+  private final KeyValueDisplayFormat format;
+  private final ByteBuf bytes;
+  private final Set<String> decodedForms = new HashSet<>();
+
+  ExactKey(String text, KeyValueDisplayFormat format) {
+    this.text = text;
+    this.format = format;
+    FieldEncoding encoding = format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
+    bytes = Unpooled.wrappedBuffer(encoding.encode("The exact key", text));
+    decodedForms.add(format == KeyValueDisplayFormat.UUID ? text.toLowerCase(Locale.ROOT) : text);
+    decodedForms.add(ApiJson.write(text));
+    decodedForms.add(JsonIndenter.compact(text));
+  }
+
+  boolean matches(Candidate record) {
+    ByteBuf key = record.key().bytes();
+    if (key == null || key.equals(bytes)) {
+      return key != null;
+    }
+    String decoded = record.key().decoded();
+    if (decoded == null && !format.isRaw() && Substring.startsLikeJson(key)) {
+      decoded = JsonIndenter.compact(key.toString(StandardCharsets.UTF_8));
+    }
+    return decoded != null && decodedForms.contains(decoded);
+  }
+
+  /**
+   * Returns the partition that has this key, or null if that is not known. It is known if a sample
+   * of the topic's oldest and newest records lies where a common partitioner would put it. A custom
+   * partitioner or added partitions show up as records that lie elsewhere.
+   */
+  @Nullable Integer locate(List<ScanEntry> sample, int partitionCount) {
+    Set<Placement> placements = new HashSet<>();
+    Set<@Nullable FieldEncoding> encodings = new HashSet<>();
+    for (ScanEntry record : sample) {
+      ScanEntry.Field key = record.key();
+      if (key != null && !key.isTruncated()) {
+        placements.add(new Placement(key.prefix(), record.partition()));
+        encodings.add(encodingOf(key));
+      }
+    }
+    FieldEncoding encoding = encodings.size() == 1 ? encodings.iterator().next() : null;
+    byte[] stored = encoding == null ? null : encoding.tryEncode(text);
+    if (stored == null || Math.pow(partitionCount, placements.size()) < MIN_ODDS) {
+      return null;
+    }
+    for (ToIntBiFunction<byte[], Integer> partitioner : PARTITIONERS) {
+      if (placements.stream().allMatch(p -> partitioner.applyAsInt(p.key().array(), partitionCount) == p.partition())) {
+        return partitioner.applyAsInt(stored, partitionCount);
+      }
+    }
+    return null;
+  }
+
+  private record Placement(ByteBuf key, int partition) {}
+
+  /** Returns null if the text does not determine the bytes, as with a schema's id or JSON's spaces. */
+  private @Nullable FieldEncoding encodingOf(ScanEntry.Field key) {
+    if (format.isScalar()) {
+      return FieldEncoding.ofScalar(format, key.size());
+    }
+    if (format.isRaw()) {
+      return format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
+    }
+    return RecordFieldDisplayText.decodeText(key) == null || Substring.startsLikeJson(key.prefix())
+        ? null
+        : FieldEncoding.TEXT;
+  }
+
+  private static int crc32Partition(byte[] key, int partitionCount) {
+    CRC32 crc = new CRC32();
+    crc.update(key);
+    return (int) (crc.getValue() % partitionCount);
+  }
+}

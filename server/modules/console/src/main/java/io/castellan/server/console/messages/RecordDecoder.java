@@ -1,0 +1,247 @@
+package io.castellan.server.console.messages;
+
+import java.math.BigInteger;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import java.nio.ByteBuffer;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.schemas.Framing;
+import java.util.function.Function;
+import java.util.HashMap;
+import java.io.IOException;
+import io.castellan.server.console.topics.InternalTopics;
+import io.castellan.server.schemas.InvalidDataException;
+import com.fasterxml.jackson.databind.JsonNode;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import io.castellan.server.console.common.NumberAndTimeFormatter;
+import com.fasterxml.jackson.databind.ObjectMapper;
+import java.util.Optional;
+import java.util.OptionalInt;
+import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.console.schemas.RegistryClient;
+import io.castellan.server.console.schemas.SchemaLabels;
+import io.castellan.server.console.schemas.SchemaRegistry;
+import io.castellan.server.schemas.parser.Schemaless;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.UUID;
+import io.netty.buffer.Unpooled;
+import io.castellan.server.console.web.UserSession;
+import java.io.Writer;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.StringWriter;
+
+/**
+ * Decodes the keys and values of one topic for one console request: numbers, Kafka's internal
+ * records, and records that name their schema. A failure is a result and not an exception, so that
+ * it spoils only its own record.
+ */
+final class RecordDecoder {
+  private static final ObjectMapper JSON = new ObjectMapper();
+  private static final int GUID_HEADER_BYTES = 17;
+  private static final int MAX_WARNINGS = 3;
+  private static final int MAX_REMEMBERED_FAILURES = 1_000;
+
+  private final String topic;
+  private final RecordFormats formats;
+  private final @Nullable RegistryClient registry;
+  private final WorkTimer timer;
+  private final Map<Object, String> lookupFailures = new HashMap<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
+
+  /**
+   * A payload and the name of its schema.
+   *
+   * @param id an {@link Integer}, or a {@link UUID} for a GUID
+   */
+  private record Framed(Object id, ByteBuffer payload) {
+    @Nullable Integer number() {
+      return id instanceof Integer number ? number : null;
+    }
+  }
+
+  RecordDecoder(String topic, RecordFormats formats, @Nullable RegistryClient registry, WorkTimer timer) {
+    this.topic = topic;
+    this.formats = formats;
+    this.registry = registry;
+    this.timer = timer;
+  }
+
+  static RecordDecoder of(String topic, RecordFormats formats, SchemaRegistry registry, UserSession session) {
+    RegistryClient client = registry.isConfigured() ? registry.client(session) : null;
+    return new RecordDecoder(topic, formats, client, new WorkTimer(System::nanoTime));
+  }
+
+  /** Returns a decoder that leaves all bytes as they are. */
+  static RecordDecoder none() {
+    return new RecordDecoder("", RecordFormats.RAW, null, new WorkTimer(System::nanoTime));
+  }
+
+  WorkTimer timer() {
+    return timer;
+  }
+
+  /** Returns why the registry could not provide a schema that it may have. */
+  Set<String> warnings() {
+    return warnings;
+  }
+
+  /** Returns false if neither the key nor the value would be decoded. It costs little. */
+  boolean mayDecode(StoredFields fields) {
+    return mayDecode(formats.key(), fields.key(), fields.keyId())
+        || mayDecode(formats.value(), fields.value(), fields.valueId());
+  }
+
+  private boolean mayDecode(KeyValueDisplayFormat format, @Nullable ByteBuf bytes, @Nullable ByteBuf id) {
+    return bytes != null
+        && !format.isRaw()
+        && (format.isScalar()
+            || id != null
+            || InternalTopics.contains(topic)
+            || (bytes.isReadable() && bytes.getByte(bytes.readerIndex()) == 0));
+  }
+
+  /** Returns null if there is nothing to decode. */
+  @Nullable Decoded key(StoredFields fields) {
+    return decode(formats.key(), fields.key(), fields.keyId(), key -> InternalRecords.key(topic, key));
+  }
+
+  /** Returns null if there is nothing to decode. */
+  @Nullable Decoded value(StoredFields fields) {
+    return decode(formats.value(), fields.value(), fields.valueId(), value -> InternalRecords.value(topic, fields.key(), value));
+  }
+
+  private @Nullable Decoded decode(
+      KeyValueDisplayFormat format,
+      @Nullable ByteBuf bytes,
+      @Nullable ByteBuf idHeader,
+      Function<ByteBuf, JsonNode> internal) {
+    if (bytes == null || !mayDecode(format, bytes, idHeader)) {
+      return null;
+    }
+    int size = bytes.readableBytes();
+    if (format.fits(size)) {
+      return Decoded.of(format.label(), scalar(format, bytes), null);
+    }
+    if (InternalTopics.contains(topic)) {
+      return read("Kafka", null, size, () -> internal.apply(bytes));
+    }
+    Framed framed = unframe(bytes, idHeader);
+    if (framed != null) {
+      return withSchema(framed, size);
+    }
+    return format.isScalar()
+        ? Decoded.failed(null, "Its size does not fit the format " + format.label() + ".")
+        : null;
+  }
+
+  private static String scalar(KeyValueDisplayFormat format, ByteBuf bytes) {
+    ByteBuffer in = ByteBuffer.wrap(ByteBufUtil.getBytes(bytes));
+    return switch (format) {
+      case INTEGER -> new BigInteger(in.array()).toString();
+      case DOUBLE -> in.remaining() == Float.BYTES ? Float.toString(in.getFloat()) : Double.toString(in.getDouble());
+      default -> new UUID(in.getLong(), in.getLong()).toString();
+    };
+  }
+
+  private static @Nullable Framed unframe(ByteBuf bytes, @Nullable ByteBuf idHeader) {
+    // The header has what would otherwise precede the payload, Protobuf's message indexes too.
+    ByteBuffer data = (idHeader == null ? bytes : Unpooled.copiedBuffer(idHeader, bytes)).nioBuffer().slice();
+    if (idHeader != null && idHeader.readableBytes() >= GUID_HEADER_BYTES && data.get(0) == 1) {
+      return new Framed(new UUID(data.getLong(1), data.getLong(1 + Long.BYTES)), data.position(GUID_HEADER_BYTES).slice());
+    }
+    OptionalInt id = Framing.schemaId(data);
+    return id.isPresent() ? new Framed(id.getAsInt(), Framing.payload(data)) : null;
+  }
+
+  private Decoded withSchema(Framed framed, int size) {
+    ParsedSchema schema = lookUp(framed.id());
+    if (schema != null) {
+      return read(SchemaLabels.of(schema.type()), framed.number(), size, () -> schema.decode(framed.payload()));
+    }
+    Optional<Decoded> guessed =
+        size > RecordScanLimiter.MAX_DECODED_BYTES
+            ? Optional.empty()
+            : timer
+                .run(() -> Schemaless.decode(framed.payload()))
+                .map(guess -> read(guess.format(), null, size, guess::value));
+    return new Decoded(
+        guessed.map(Decoded::format).orElse(null),
+        guessed.map(Decoded::text).orElse(null),
+        false,
+        framed.number(),
+        true,
+        lookupFailures.getOrDefault(framed.id(), "No schema registry is configured."));
+  }
+
+  private @Nullable ParsedSchema lookUp(Object id) {
+    if (registry == null || lookupFailures.containsKey(id)) {
+      return null;
+    }
+    try {
+      return id instanceof UUID guid ? registry.schema(guid) : registry.schema((int) id);
+    } catch (ConsoleException e) {
+      if (lookupFailures.size() >= MAX_REMEMBERED_FAILURES) {
+        lookupFailures.clear();
+      }
+      // Any data that starts with a zero byte seems to name a schema, so an unknown id is no alarm.
+      boolean unknown = e.status() == 404;
+      lookupFailures.put(id, unknown ? "The schema registry has no schema " + id + "." : e.getMessage());
+      if (!unknown && warnings.size() < MAX_WARNINGS) {
+        warnings.add("Some records are not decoded. " + e.getMessage());
+      }
+      return null;
+    }
+  }
+
+  private Decoded read(String format, @Nullable Integer schemaId, int size, Supplier<JsonNode> reader) {
+    if (size > RecordScanLimiter.MAX_DECODED_BYTES) {
+      return Decoded.failed(schemaId, tooLarge());
+    }
+    try {
+      String text = timer.run(() -> write(reader.get()));
+      return Decoded.of(format, text, schemaId);
+    } catch (InvalidDataException e) {
+      return Decoded.failed(schemaId, "It cannot be read as " + format + ": " + e.getMessage());
+    }
+  }
+
+  /** Bounds the text, since a few bytes can decode to a long field name many times over. */
+  private static String write(JsonNode value) {
+    Writer out =
+        new Writer() {
+          private final StringBuilder text = new StringBuilder();
+
+          @Override
+          public void write(char[] chars, int offset, int length) throws IOException {
+            if (text.length() + length > RecordScanLimiter.MAX_DECODED_BYTES) {
+              throw new IOException("too long");
+            }
+            text.append(chars, offset, length);
+          }
+
+          @Override
+          public void flush() {}
+
+          @Override
+          public void close() {}
+
+          @Override
+          public String toString() {
+            return text.toString();
+          }
+        };
+    try {
+      JSON.writeValue(out, value);
+    } catch (IOException e) {
+      throw new InvalidDataException(tooLarge());
+    }
+    return out.toString();
+  }
+
+  private static String tooLarge() {
+    return "The console decodes at most " + NumberAndTimeFormatter.bytes((long) RecordScanLimiter.MAX_DECODED_BYTES) + ".";
+  }
+}

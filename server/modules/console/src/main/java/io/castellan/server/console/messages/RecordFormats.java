@@ -1,0 +1,32 @@
+package io.castellan.server.console.messages;
+
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
+import io.castellan.server.console.common.UrlBuilder;
+
+/** The formats in which a request reads keys and values. */
+public record RecordFormats(KeyValueDisplayFormat key, KeyValueDisplayFormat value) {
+  static final RecordFormats RAW = new RecordFormats(KeyValueDisplayFormat.HEX, KeyValueDisplayFormat.HEX);
+
+  /** A {@code view} also applies to keys, unless it is scalar: a count rarely has a numeric key. */
+  static RecordFormats of(
+      @Nullable KeyValueDisplayFormat keyView,
+      @Nullable KeyValueDisplayFormat view,
+      KeyValueDisplayFormat byDefault) {
+    KeyValueDisplayFormat value = Objects.requireNonNullElse(view, byDefault);
+    return new RecordFormats(
+        Objects.requireNonNullElse(keyView, value.isScalar() ? byDefault : value), value);
+  }
+
+  /** Adds the scalar formats to a link, because no other page can tell them from the data. */
+  public String addTo(String url) {
+    return UrlBuilder.withParameter(
+        UrlBuilder.withParameter(url, "keyView", key.isScalar() ? key.parameter() : null),
+        "view",
+        value.isScalar() ? value.parameter() : null);
+  }
+
+  KeyValueDisplayFormat header() {
+    return value.isRaw() ? value : KeyValueDisplayFormat.AUTO;
+  }
+}

@@ -1,0 +1,48 @@
+package io.castellan.server.console.messages;
+
+import io.netty.buffer.ByteBuf;
+import org.jspecify.annotations.Nullable;
+import io.castellan.kafka.protocol.record.RecordHeader;
+import java.util.stream.Stream;
+import io.netty.buffer.Unpooled;
+import io.castellan.kafka.protocol.record.Record;
+
+/**
+ * The bytes of a record that decoding needs.
+ *
+ * @param keyId the header in which newer serializers name the key's schema, in place of a prefix
+ * @param valueId the same for the value
+ */
+record StoredFields(
+    @Nullable ByteBuf key, @Nullable ByteBuf value, @Nullable ByteBuf keyId, @Nullable ByteBuf valueId) {
+
+  /** Returns a view that is valid as long as the record. */
+  static StoredFields of(Record record) {
+    ByteBuf keyId = null;
+    ByteBuf valueId = null;
+    for (RecordHeader header : ScanEntry.headersOf(record)) {
+      byte[] bytes = header.value();
+      if (bytes != null && header.key().equals("__key_schema_id")) {
+        keyId = Unpooled.wrappedBuffer(bytes);
+      } else if (bytes != null && header.key().equals("__value_schema_id")) {
+        valueId = Unpooled.wrappedBuffer(bytes);
+      }
+    }
+    return new StoredFields(record.key(), record.value(), keyId, valueId);
+  }
+
+  /** Returns a copy. It has enough of a field that is too large to decode to tell that it is. */
+  StoredFields copy() {
+    return new StoredFields(copy(key), copy(value), keyId, valueId);
+  }
+
+  private static @Nullable ByteBuf copy(@Nullable ByteBuf bytes) {
+    return bytes == null
+        ? null
+        : ScanEntry.Field.copyOf(bytes, RecordScanLimiter.MAX_DECODED_BYTES + 1).prefix();
+  }
+
+  int sizeBytes() {
+    return Stream.of(key, value, keyId, valueId).mapToInt(b -> b == null ? 0 : b.readableBytes()).sum();
+  }
+}
