@@ -1,5 +1,6 @@
 package io.castellan.server.console;
 
+import io.castellan.server.schemas.registry.SchemaRegistry;
 import io.castellan.server.console.access.AccessRoutes;
 import io.castellan.server.console.alerts.AlertMonitor;
 import io.castellan.server.console.amqp.AmqpRoutes;
@@ -86,12 +87,13 @@ final class ConsoleApplication implements AutoCloseable {
   }
 
   private List<Consumer<RouteTable>> kafkaSections() {
+    SchemaRegistry registry = new SchemaRegistry(cluster);
     return List.of(
         routes -> OverviewRoutes.addTo(routes, cluster, history, alerts),
         routes -> HistoryRoutes.addTo(routes, history),
         TopicRoutes::addTo,
-        routes -> MessageRoutes.addTo(routes, cluster),
-        routes -> SchemaRoutes.addTo(routes, cluster),
+        routes -> MessageRoutes.addTo(routes, registry),
+        routes -> SchemaRoutes.addTo(routes, registry),
         routes -> GroupRoutes.addTo(routes, cluster, history::consumeRates),
         routes -> BrokerRoutes.addTo(routes, cluster),
         routes -> ZooKeeperRoutes.addTo(routes, cluster),

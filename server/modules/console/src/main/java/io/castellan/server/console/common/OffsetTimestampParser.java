@@ -43,7 +43,8 @@ public final class OffsetTimestampParser {
     }
     if (millis < 0 || millis > MAX_TIME_MS) {
       throw ConsoleException.badRequest(
-          parameter + " must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the"
+          parameter
+              + " must be a time since 1970, such as 2025-01-31T14:30:00Z, or milliseconds since the"
               + " epoch.");
     }
     return millis;

@@ -1,10 +1,10 @@
 package io.castellan.server.console.messages;
 
+import io.castellan.kafka.protocol.record.Record;
 import io.netty.buffer.ByteBuf;
-import org.jspecify.annotations.Nullable;
 import java.nio.charset.StandardCharsets;
 import java.util.function.Supplier;
-import io.castellan.kafka.protocol.record.Record;
+import org.jspecify.annotations.Nullable;
 
 /** A record that a filter examines. Its key and value are decoded once, and only if needed. */
 final class Candidate {

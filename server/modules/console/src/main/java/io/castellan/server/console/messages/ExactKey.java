@@ -1,17 +1,17 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.web.ApiJson;
-import io.netty.buffer.ByteBuf;
-import java.util.zip.CRC32;
-import java.util.HashSet;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
-import org.jspecify.annotations.Nullable;
 import java.util.Set;
-import java.nio.charset.StandardCharsets;
 import java.util.function.ToIntBiFunction;
-import io.netty.buffer.Unpooled;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
 
 /** A whole key to find, written as the console shows it. */
 final class ExactKey {
@@ -30,7 +30,8 @@ final class ExactKey {
   ExactKey(String text, KeyValueDisplayFormat format) {
     this.text = text;
     this.format = format;
-    FieldEncoding encoding = format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
+    FieldEncoding encoding =
+        format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
     bytes = Unpooled.wrappedBuffer(encoding.encode("The exact key", text));
     decodedForms.add(format == KeyValueDisplayFormat.UUID ? text.toLowerCase(Locale.ROOT) : text);
     decodedForms.add(ApiJson.write(text));
@@ -70,7 +71,9 @@ final class ExactKey {
       return null;
     }
     for (ToIntBiFunction<byte[], Integer> partitioner : PARTITIONERS) {
-      if (placements.stream().allMatch(p -> partitioner.applyAsInt(p.key().array(), partitionCount) == p.partition())) {
+      if (placements.stream()
+          .allMatch(
+              p -> partitioner.applyAsInt(p.key().array(), partitionCount) == p.partition())) {
         return partitioner.applyAsInt(stored, partitionCount);
       }
     }
@@ -79,7 +82,9 @@ final class ExactKey {
 
   private record Placement(ByteBuf key, int partition) {}
 
-  /** Returns null if the text does not determine the bytes, as with a schema's id or JSON's spaces. */
+  /**
+   * Returns null if the text does not determine the bytes, as with a schema's id or JSON's spaces.
+   */
   private @Nullable FieldEncoding encodingOf(ScanEntry.Field key) {
     if (format.isScalar()) {
       return FieldEncoding.ofScalar(format, key.size());

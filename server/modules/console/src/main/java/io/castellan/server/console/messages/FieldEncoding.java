@@ -1,11 +1,11 @@
 package io.castellan.server.console.messages;
 
-import java.nio.ByteBuffer;
 import io.castellan.server.console.common.ConsoleException;
-import java.util.HexFormat;
-import org.jspecify.annotations.Nullable;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /** How text that a user typed becomes the bytes of a key, a value or a header. */
 public enum FieldEncoding {
@@ -60,9 +60,12 @@ public enum FieldEncoding {
         case SCHEMA -> null;
         case INT32 -> ByteBuffer.allocate(Integer.BYTES).putInt(Integer.parseInt(word)).array();
         case INT64 -> ByteBuffer.allocate(Long.BYTES).putLong(Long.parseLong(word)).array();
-        case DOUBLE -> ByteBuffer.allocate(Double.BYTES).putDouble(Double.parseDouble(word)).array();
+        case DOUBLE ->
+            ByteBuffer.allocate(Double.BYTES).putDouble(Double.parseDouble(word)).array();
         case UUID ->
-            word.matches("\\w{8}(-\\w{4}){3}-\\w{12}") ? HexFormat.of().parseHex(word.replace("-", "")) : null;
+            word.matches("\\w{8}(-\\w{4}){3}-\\w{12}")
+                ? HexFormat.of().parseHex(word.replace("-", ""))
+                : null;
       };
     } catch (IllegalArgumentException e) {
       return null;

@@ -1,26 +1,11 @@
 package io.castellan.server.console.messages;
 
-import io.netty.buffer.ByteBuf;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.regex.CostLimitedRegex;
-import java.util.HashMap;
-import io.castellan.server.schemas.InvalidDataException;
-import io.castellan.server.schemas.InvalidSchemaException;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.LinkedHashMap;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import java.util.Optional;
-import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.schemas.SchemaJson;
-import io.castellan.server.schemas.SchemaLimits;
-import java.nio.charset.StandardCharsets;
 import dev.cel.common.CelIssue;
 import dev.cel.common.CelOptions;
 import dev.cel.common.CelValidationException;
 import dev.cel.common.types.MapType;
 import dev.cel.common.types.SimpleType;
-import dev.cel.common.values.CelByteString;
 import dev.cel.common.values.NullValue;
 import dev.cel.compiler.CelCompiler;
 import dev.cel.compiler.CelCompilerFactory;
@@ -32,6 +17,20 @@ import dev.cel.runtime.CelRuntimeFactory;
 import dev.cel.runtime.CelStandardFunctions;
 import dev.cel.runtime.CelStandardFunctions.StandardFunction;
 import dev.cel.runtime.CelVariableResolver;
+import io.castellan.kafka.protocol.record.RecordHeader;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.regex.CostLimitedRegex;
+import io.castellan.server.schemas.InvalidDataException;
+import io.castellan.server.schemas.InvalidSchemaException;
+import io.castellan.server.schemas.SchemaJson;
+import io.castellan.server.schemas.SchemaLimits;
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A condition on a record in the Common Expression Language (CEL), for one console request.
@@ -68,7 +67,12 @@ final class FilterExpression {
   /** {@code duration} would need another library. */
   private static final CelStandardFunctions FUNCTIONS =
       CelStandardFunctions.newBuilder()
-          .excludeFunctions(StandardFunction.ADD, StandardFunction.BYTES, StandardFunction.CONTAINS, StandardFunction.MATCHES, StandardFunction.DURATION)
+          .excludeFunctions(
+              StandardFunction.ADD,
+              StandardFunction.BYTES,
+              StandardFunction.CONTAINS,
+              StandardFunction.MATCHES,
+              StandardFunction.DURATION)
           .build();
 
   private final WorkTimer timer;
@@ -78,6 +82,8 @@ final class FilterExpression {
   private @Nullable String firstError;
 
   /** Compiles an expression, and fails with 400 if it is invalid. */
+  // CEL wants immutable functions so that threads can share a runtime. This one is not shared.
+  @SuppressWarnings("Immutable")
   FilterExpression(String source, WorkTimer timer) {
     this.timer = timer;
     CelRuntime runtime =
@@ -85,15 +91,23 @@ final class FilterExpression {
             .setOptions(OPTIONS)
             .setStandardFunctions(FUNCTIONS)
             .addFunctionBindings(
-                CelFunctionBinding.fromOverloads("_+_",
+                CelFunctionBinding.fromOverloads(
+                    "_+_",
                     CelFunctionBinding.from("add_int64", Long.class, Long.class, Math::addExact),
                     CelFunctionBinding.from("add_double", Double.class, Double.class, Double::sum)))
             .addFunctionBindings(
-                CelFunctionBinding.fromOverloads("contains",
-                    CelFunctionBinding.from("contains_string", String.class, String.class, (text, part) -> text.contains(limited(part)))))
+                CelFunctionBinding.fromOverloads(
+                    "contains",
+                    CelFunctionBinding.from(
+                        "contains_string",
+                        String.class,
+                        String.class,
+                        (text, part) -> text.contains(limited(part)))))
             .addFunctionBindings(
-                CelFunctionBinding.fromOverloads("matches",
-                    CelFunctionBinding.from("matches_string", String.class, String.class, this::find)))
+                CelFunctionBinding.fromOverloads(
+                    "matches",
+                    CelFunctionBinding.from(
+                        "matches_string", String.class, String.class, this::find)))
             .build();
     try {
       program = runtime.createProgram(COMPILER.compile(source).getAst());
@@ -113,7 +127,8 @@ final class FilterExpression {
   /** Returns false also if the expression does not apply, as when the record lacks a field. */
   boolean matches(Candidate record) {
     Map<String, Optional<Object>> variables = new HashMap<>();
-    CelVariableResolver resolver = name -> variables.computeIfAbsent(name, n -> Optional.ofNullable(variable(n, record)));
+    CelVariableResolver resolver =
+        name -> variables.computeIfAbsent(name, n -> Optional.ofNullable(variable(n, record)));
     return timer.run(
         () -> {
           try {
@@ -132,7 +147,10 @@ final class FilterExpression {
 
   private void onError(String message) {
     if (firstError == null) {
-      firstError = SchemaLimits.abbreviate(message).replaceFirst("^evaluation error[^ ]*( at \\S+)? ", "").replaceFirst("(\\. Overload candidates.*|\\.)$", "");
+      firstError =
+          SchemaLimits.abbreviate(message)
+              .replaceFirst("^evaluation error[^ ]*( at \\S+)? ", "")
+              .replaceFirst("(\\. Overload candidates.*|\\.)$", "");
     }
   }
 
@@ -156,7 +174,8 @@ final class FilterExpression {
 
   private static String limited(String argument) {
     if (argument.length() > MAX_ARGUMENT_CHARS) {
-      throw new IllegalArgumentException("the text to find has more than " + MAX_ARGUMENT_CHARS + " characters");
+      throw new IllegalArgumentException(
+          "the text to find has more than " + MAX_ARGUMENT_CHARS + " characters");
     }
     return argument;
   }
@@ -178,7 +197,9 @@ final class FilterExpression {
     Map<String, Object> headers = new HashMap<>();
     for (RecordHeader header : ScanEntry.headersOf(record.record())) {
       byte[] bytes = header.value();
-      headers.put(header.key(), bytes == null ? NullValue.NULL_VALUE : new String(bytes, StandardCharsets.UTF_8));
+      headers.put(
+          header.key(),
+          bytes == null ? NullValue.NULL_VALUE : new String(bytes, StandardCharsets.UTF_8));
     }
     return headers;
   }
@@ -191,7 +212,9 @@ final class FilterExpression {
       return NullValue.NULL_VALUE;
     }
     try {
-      return field.decoded() != null || Substring.startsLikeJson(bytes) ? toCel(SchemaJson.parse(text)) : text;
+      return field.decoded() != null || Substring.startsLikeJson(bytes)
+          ? toCel(SchemaJson.parse(text))
+          : text;
     } catch (InvalidDataException | InvalidSchemaException notJson) {
       return text;
     }

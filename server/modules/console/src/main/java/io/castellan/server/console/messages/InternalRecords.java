@@ -1,9 +1,12 @@
 package io.castellan.server.console.messages;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
-import io.netty.buffer.ByteBuf;
-import io.castellan.kafka.protocol.schema.Codec;
-import io.castellan.kafka.protocol.schema.Codecs;
+import com.fasterxml.jackson.databind.node.BinaryNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.message.ConsumerGroupCurrentMemberAssignmentRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupMemberMetadataRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupMetadataRecord;
@@ -12,29 +15,27 @@ import io.castellan.kafka.protocol.message.ConsumerGroupRegularExpressionRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMemberRecord;
 import io.castellan.kafka.protocol.message.ConsumerGroupTargetAssignmentMetadataRecord;
 import io.castellan.kafka.protocol.message.ConsumerProtocol;
-import io.castellan.kafka.protocol.DecodeException;
-import io.castellan.kafka.protocol.schema.FieldSchema;
-import io.castellan.kafka.protocol.schema.FieldType;
 import io.castellan.kafka.protocol.message.GroupMetadataRecord;
-import io.castellan.server.schemas.InvalidDataException;
-import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.JsonNodeFactory;
-import java.util.List;
-import java.util.Map;
-import io.castellan.kafka.protocol.schema.MessageDecodeLimits;
-import io.castellan.kafka.protocol.schema.MessageSchema;
-import org.jspecify.annotations.Nullable;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.kafka.protocol.message.OffsetCommitRecord;
-import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.kafka.protocol.message.ShareGroupRecord;
 import io.castellan.kafka.protocol.message.ShareStateRecord;
 import io.castellan.kafka.protocol.message.StreamsGroupRecord;
 import io.castellan.kafka.protocol.message.TransactionLogRecord;
-import io.netty.buffer.Unpooled;
-import io.castellan.kafka.protocol.schema.WireReader;
-import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.schema.Codec;
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.kafka.protocol.schema.FieldSchema;
+import io.castellan.kafka.protocol.schema.FieldType;
+import io.castellan.kafka.protocol.schema.MessageDecodeLimits;
 import io.castellan.kafka.protocol.schema.MessageLimitExceededException;
+import io.castellan.kafka.protocol.schema.MessageSchema;
+import io.castellan.kafka.protocol.schema.WireReader;
+import io.castellan.server.schemas.InvalidDataException;
+import io.castellan.server.schemas.SchemaLimits;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the records of Kafka's internal topics as JSON. A key starts with its int16 record type,
@@ -51,42 +52,164 @@ final class InternalRecords {
 
   private static final Map<Integer, Type> GROUP_TYPES =
       Map.ofEntries(
-          Map.entry(0, new Type("OffsetCommit", OffsetCommitRecord.Key.class, OffsetCommitRecord.Value.class)),
-          Map.entry(1, new Type("OffsetCommit", OffsetCommitRecord.Key.class, OffsetCommitRecord.Value.class)),
-          Map.entry(2, new Type("GroupMetadata", GroupMetadataRecord.Key.class, GroupMetadataRecord.Value.class)),
-          Map.entry(3, new Type("ConsumerGroupMetadata", ConsumerGroupMetadataRecord.Key.class, ConsumerGroupMetadataRecord.Value.class)),
-          Map.entry(4, new Type("ConsumerGroupPartitionMetadata", ConsumerGroupPartitionMetadataRecord.Key.class, ConsumerGroupPartitionMetadataRecord.Value.class)),
-          Map.entry(5, new Type("ConsumerGroupMemberMetadata", ConsumerGroupMemberMetadataRecord.Key.class, ConsumerGroupMemberMetadataRecord.Value.class)),
-          Map.entry(6, new Type("ConsumerGroupTargetAssignmentMetadata", ConsumerGroupTargetAssignmentMetadataRecord.Key.class, ConsumerGroupTargetAssignmentMetadataRecord.Value.class)),
-          Map.entry(7, new Type("ConsumerGroupTargetAssignmentMember", ConsumerGroupTargetAssignmentMemberRecord.Key.class, ConsumerGroupTargetAssignmentMemberRecord.Value.class)),
-          Map.entry(8, new Type("ConsumerGroupCurrentMemberAssignment", ConsumerGroupCurrentMemberAssignmentRecord.Key.class, ConsumerGroupCurrentMemberAssignmentRecord.Value.class)),
-          Map.entry(10, new Type("ShareGroupMemberMetadata", ShareGroupRecord.MemberKey.class, ShareGroupRecord.Member.class)),
-          Map.entry(11, new Type("ShareGroupMetadata", ShareGroupRecord.GroupKey.class, ShareGroupRecord.Epoch.class)),
-          Map.entry(12, new Type("ShareGroupTargetAssignmentMetadata", ShareGroupRecord.GroupKey.class, ShareGroupRecord.TargetEpoch.class)),
-          Map.entry(13, new Type("ShareGroupTargetAssignmentMember", ShareGroupRecord.MemberKey.class, ShareGroupRecord.Target.class)),
-          Map.entry(14, new Type("ShareGroupCurrentMemberAssignment", ShareGroupRecord.MemberKey.class, ShareGroupRecord.Current.class)),
-          Map.entry(15, new Type("ShareGroupStatePartitionMetadata", ShareGroupRecord.GroupKey.class, ShareGroupRecord.States.class)),
-          Map.entry(16, new Type("ConsumerGroupRegularExpression", ConsumerGroupRegularExpressionRecord.Key.class, ConsumerGroupRegularExpressionRecord.Value.class)),
-          Map.entry(17, new Type("StreamsGroupMetadata", StreamsGroupRecord.GroupKey.class, StreamsGroupRecord.Metadata.class)),
-          Map.entry(19, new Type("StreamsGroupMemberMetadata", StreamsGroupRecord.MemberKey.class, StreamsGroupRecord.MemberMetadata.class)),
-          Map.entry(20, new Type("StreamsGroupTargetAssignmentMetadata", StreamsGroupRecord.GroupKey.class, StreamsGroupRecord.TargetMetadata.class)),
-          Map.entry(21, new Type("StreamsGroupTargetAssignmentMember", StreamsGroupRecord.MemberKey.class, StreamsGroupRecord.TargetMember.class)),
-          Map.entry(22, new Type("StreamsGroupCurrentMemberAssignment", StreamsGroupRecord.MemberKey.class, StreamsGroupRecord.CurrentMember.class)),
-          Map.entry(23, new Type("StreamsGroupTopology", StreamsGroupRecord.GroupKey.class, StreamsGroupRecord.Topology.class)));
+          Map.entry(
+              0,
+              new Type(
+                  "OffsetCommit", OffsetCommitRecord.Key.class, OffsetCommitRecord.Value.class)),
+          Map.entry(
+              1,
+              new Type(
+                  "OffsetCommit", OffsetCommitRecord.Key.class, OffsetCommitRecord.Value.class)),
+          Map.entry(
+              2,
+              new Type(
+                  "GroupMetadata", GroupMetadataRecord.Key.class, GroupMetadataRecord.Value.class)),
+          Map.entry(
+              3,
+              new Type(
+                  "ConsumerGroupMetadata",
+                  ConsumerGroupMetadataRecord.Key.class,
+                  ConsumerGroupMetadataRecord.Value.class)),
+          Map.entry(
+              4,
+              new Type(
+                  "ConsumerGroupPartitionMetadata",
+                  ConsumerGroupPartitionMetadataRecord.Key.class,
+                  ConsumerGroupPartitionMetadataRecord.Value.class)),
+          Map.entry(
+              5,
+              new Type(
+                  "ConsumerGroupMemberMetadata",
+                  ConsumerGroupMemberMetadataRecord.Key.class,
+                  ConsumerGroupMemberMetadataRecord.Value.class)),
+          Map.entry(
+              6,
+              new Type(
+                  "ConsumerGroupTargetAssignmentMetadata",
+                  ConsumerGroupTargetAssignmentMetadataRecord.Key.class,
+                  ConsumerGroupTargetAssignmentMetadataRecord.Value.class)),
+          Map.entry(
+              7,
+              new Type(
+                  "ConsumerGroupTargetAssignmentMember",
+                  ConsumerGroupTargetAssignmentMemberRecord.Key.class,
+                  ConsumerGroupTargetAssignmentMemberRecord.Value.class)),
+          Map.entry(
+              8,
+              new Type(
+                  "ConsumerGroupCurrentMemberAssignment",
+                  ConsumerGroupCurrentMemberAssignmentRecord.Key.class,
+                  ConsumerGroupCurrentMemberAssignmentRecord.Value.class)),
+          Map.entry(
+              10,
+              new Type(
+                  "ShareGroupMemberMetadata",
+                  ShareGroupRecord.MemberKey.class,
+                  ShareGroupRecord.Member.class)),
+          Map.entry(
+              11,
+              new Type(
+                  "ShareGroupMetadata",
+                  ShareGroupRecord.GroupKey.class,
+                  ShareGroupRecord.Epoch.class)),
+          Map.entry(
+              12,
+              new Type(
+                  "ShareGroupTargetAssignmentMetadata",
+                  ShareGroupRecord.GroupKey.class,
+                  ShareGroupRecord.TargetEpoch.class)),
+          Map.entry(
+              13,
+              new Type(
+                  "ShareGroupTargetAssignmentMember",
+                  ShareGroupRecord.MemberKey.class,
+                  ShareGroupRecord.Target.class)),
+          Map.entry(
+              14,
+              new Type(
+                  "ShareGroupCurrentMemberAssignment",
+                  ShareGroupRecord.MemberKey.class,
+                  ShareGroupRecord.Current.class)),
+          Map.entry(
+              15,
+              new Type(
+                  "ShareGroupStatePartitionMetadata",
+                  ShareGroupRecord.GroupKey.class,
+                  ShareGroupRecord.States.class)),
+          Map.entry(
+              16,
+              new Type(
+                  "ConsumerGroupRegularExpression",
+                  ConsumerGroupRegularExpressionRecord.Key.class,
+                  ConsumerGroupRegularExpressionRecord.Value.class)),
+          Map.entry(
+              17,
+              new Type(
+                  "StreamsGroupMetadata",
+                  StreamsGroupRecord.GroupKey.class,
+                  StreamsGroupRecord.Metadata.class)),
+          Map.entry(
+              19,
+              new Type(
+                  "StreamsGroupMemberMetadata",
+                  StreamsGroupRecord.MemberKey.class,
+                  StreamsGroupRecord.MemberMetadata.class)),
+          Map.entry(
+              20,
+              new Type(
+                  "StreamsGroupTargetAssignmentMetadata",
+                  StreamsGroupRecord.GroupKey.class,
+                  StreamsGroupRecord.TargetMetadata.class)),
+          Map.entry(
+              21,
+              new Type(
+                  "StreamsGroupTargetAssignmentMember",
+                  StreamsGroupRecord.MemberKey.class,
+                  StreamsGroupRecord.TargetMember.class)),
+          Map.entry(
+              22,
+              new Type(
+                  "StreamsGroupCurrentMemberAssignment",
+                  StreamsGroupRecord.MemberKey.class,
+                  StreamsGroupRecord.CurrentMember.class)),
+          Map.entry(
+              23,
+              new Type(
+                  "StreamsGroupTopology",
+                  StreamsGroupRecord.GroupKey.class,
+                  StreamsGroupRecord.Topology.class)));
 
   private static final Map<String, Map<Integer, Type>> TYPES =
       Map.of(
-          "__consumer_offsets", GROUP_TYPES,
+          "__consumer_offsets",
+          GROUP_TYPES,
           "__transaction_state",
-          Map.of(0, new Type("TransactionLog", TransactionLogRecord.Key.class, TransactionLogRecord.Value.class)),
+          Map.of(
+              0,
+              new Type(
+                  "TransactionLog",
+                  TransactionLogRecord.Key.class,
+                  TransactionLogRecord.Value.class)),
           "__share_group_state",
           Map.of(
-              0, new Type("ShareSnapshot", ShareStateRecord.Key.class, ShareStateRecord.Snapshot.class),
-              1, new Type("ShareUpdate", ShareStateRecord.Key.class, ShareStateRecord.Update.class)));
+              0,
+                  new Type(
+                      "ShareSnapshot", ShareStateRecord.Key.class, ShareStateRecord.Snapshot.class),
+              1,
+                  new Type(
+                      "ShareUpdate", ShareStateRecord.Key.class, ShareStateRecord.Update.class)));
 
   /** By the id that is stored. */
   private static final List<String> TRANSACTION_STATES =
-      List.of("Empty", "Ongoing", "PrepareCommit", "PrepareAbort", "CompleteCommit", "CompleteAbort", "Dead", "PrepareEpochFence");
+      List.of(
+          "Empty",
+          "Ongoing",
+          "PrepareCommit",
+          "PrepareAbort",
+          "CompleteCommit",
+          "CompleteAbort",
+          "Dead",
+          "PrepareEpochFence");
 
   private InternalRecords() {}
 
@@ -143,7 +266,9 @@ final class InternalRecords {
   private static ObjectNode read(Class<? extends Record> type, int version, ByteBuf bytes) {
     try {
       Codec<?> codec = CODECS.of(type, version);
-      return struct(codec.read(new WireReader(bytes.duplicate().skipBytes(Short.BYTES), LIMITS)), codec.schema());
+      return struct(
+          codec.read(new WireReader(bytes.duplicate().skipBytes(Short.BYTES), LIMITS)),
+          codec.schema());
     } catch (DecodeException | MessageLimitExceededException | IllegalArgumentException e) {
       throw new InvalidDataException(String.valueOf(e.getMessage()));
     }
@@ -177,6 +302,8 @@ final class InternalRecords {
     } else if (value instanceof Number number) {
       return NODES.numberNode(number.longValue());
     }
-    return value instanceof Boolean flag ? NODES.booleanNode(flag) : NODES.textNode(value.toString());
+    return value instanceof Boolean flag
+        ? NODES.booleanNode(flag)
+        : NODES.textNode(value.toString());
   }
 }

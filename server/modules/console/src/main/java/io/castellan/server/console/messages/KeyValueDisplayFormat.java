@@ -1,12 +1,13 @@
 package io.castellan.server.console.messages;
 
-import java.util.stream.IntStream;
-import java.util.UUID;
 import java.util.Locale;
+import java.util.stream.IntStream;
 
 /** The format in which the console displays record keys and values. */
 public enum KeyValueDisplayFormat {
-  /** Decodes what has a schema, and shows other data as text or, if it is binary, in hexadecimal. */
+  /**
+   * Decodes what has a schema, and shows other data as text or, if it is binary, in hexadecimal.
+   */
   AUTO("Auto"),
   /** UTF-8 text, with a replacement character for each invalid byte. */
   TEXT("Text"),

@@ -1,12 +1,11 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.common.ConsoleException;
-import org.jspecify.annotations.Nullable;
-import java.util.stream.Stream;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import java.util.List;
-import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** One page of records in the console's message browser. Long keys and values are truncated. */
 public record MessageBrowserPage(
@@ -18,7 +17,8 @@ public record MessageBrowserPage(
         boolean approximateOrder,
     TopicScanProgress progress,
     @OpenApiDescription("Where the next request continues") String cursor,
-    @OpenApiDescription("The only partition that was read, because exactKey belongs to it") @Nullable Integer keyPartition,
+    @OpenApiDescription("The only partition that was read, because exactKey belongs to it")
+        @Nullable Integer keyPartition,
     List<String> warnings) {
 
   private static final int DEFAULT_LIMIT = 50;
@@ -30,31 +30,46 @@ public record MessageBrowserPage(
    *
    * @param partitions the number of partitions of the topic
    */
-  public record Outcome(@Nullable MessageBrowserPage page, @Nullable String error, int partitions) {}
+  public record Outcome(
+      @Nullable MessageBrowserPage page, @Nullable String error, int partitions) {}
 
   static Outcome fetchOrExplain(
-      TopicMessageReader reader, UserSession session, MessageBrowserQuery query, RecordDecoder decoder) {
+      TopicMessageReader reader,
+      UserSession session,
+      MessageBrowserQuery query,
+      RecordDecoder decoder) {
     RecordFilter filter;
     try {
       filter = RecordFilter.of(query, decoder.timer());
     } catch (ConsoleException e) {
-      return new Outcome(null, e.getMessage(), session.kafka().topic(query.topic()).partitions().size());
+      return new Outcome(
+          null, e.getMessage(), session.kafka().topic(query.topic()).partitions().size());
     }
     MessageBrowserPage page = fetch(reader, session, query, filter, decoder);
     return new Outcome(page, null, page.partitions());
   }
 
   static MessageBrowserPage fetch(
-      TopicMessageReader reader, UserSession session, MessageBrowserQuery query, RecordDecoder decoder) {
+      TopicMessageReader reader,
+      UserSession session,
+      MessageBrowserQuery query,
+      RecordDecoder decoder) {
     return fetch(reader, session, query, RecordFilter.of(query, decoder.timer()), decoder);
   }
 
   private static MessageBrowserPage fetch(
-      TopicMessageReader reader, UserSession session, MessageBrowserQuery query, RecordFilter filter, RecordDecoder decoder) {
+      TopicMessageReader reader,
+      UserSession session,
+      MessageBrowserQuery query,
+      RecordFilter filter,
+      RecordDecoder decoder) {
     int limit = query.limitOr(DEFAULT_LIMIT, MAX_LIMIT);
-    TopicMessageReader.Step step = reader.read(session.kafka(), query, filter, decoder, limit, PREVIEW_BYTES);
+    TopicMessageReader.Step step =
+        reader.read(session.kafka(), query, filter, decoder, limit, PREVIEW_BYTES);
     return new MessageBrowserPage(
-        step.scan().records().stream().map(record -> DisplayedRecord.of(record, query.formats())).toList(),
+        step.scan().records().stream()
+            .map(record -> DisplayedRecord.of(record, query.formats()))
+            .toList(),
         limit,
         step.partitionCount(),
         !step.scan().sawAllPartitions(),

@@ -27,17 +27,22 @@ public record MessageBrowserQuery(
     @Nullable Long offset,
     @OpenApiDescription("ISO 8601, in UTC unless it has an offset, or milliseconds since the epoch")
         @Nullable String time,
-    @OpenApiDescription("Where reading ends, in the format of time; the end is included") @Nullable String until,
+    @OpenApiDescription("Where reading ends, in the format of time; the end is included")
+        @Nullable String until,
     @OpenApiDescription("A substring of the key") @Nullable String key,
     @OpenApiDescription("A substring of the value") @Nullable String value,
     @OpenApiDescription("A substring of a header, written as name=value") @Nullable String header,
     @OpenApiDescription("The whole key, as keyView shows it") @Nullable String exactKey,
-    @OpenApiDescription("Look for exactKey everywhere, even if its partition is known") boolean allPartitions,
-    @OpenApiDescription("An RE2 regular expression to find in the key or the value") @Nullable String regex,
-    @OpenApiDescription("A CEL condition on key, value, headers, partition, offset and timestamp") @Nullable String where,
+    @OpenApiDescription("Look for exactKey everywhere, even if its partition is known")
+        boolean allPartitions,
+    @OpenApiDescription("An RE2 regular expression to find in the key or the value")
+        @Nullable String regex,
+    @OpenApiDescription("A CEL condition on key, value, headers, partition, offset and timestamp")
+        @Nullable String where,
     @OpenApiDescription("Include the records of aborted and open transactions") boolean uncommitted,
     @Nullable KeyValueDisplayFormat view,
-    @OpenApiDescription("The default is view, or AUTO if that is a number or UUID") @Nullable KeyValueDisplayFormat keyView,
+    @OpenApiDescription("The default is view, or AUTO if that is a number or UUID")
+        @Nullable KeyValueDisplayFormat keyView,
     @OpenApiDescription("Export decoded keys and values, and not the stored bytes") boolean decode,
     @OpenApiDescription("The maximum number of records in the response") @Nullable Integer limit,
     @OpenApiDescription("From the previous response; repeat the other parameters with it")
@@ -77,7 +82,8 @@ public record MessageBrowserQuery(
     if (until != null) {
       OffsetTimestampParser.parse("until", until);
     }
-    if (Stream.of(exactKey, where).anyMatch(text -> text != null && text.length() > MAX_EXPRESSION_CHARS)) {
+    if (Stream.of(exactKey, where)
+        .anyMatch(text -> text != null && text.length() > MAX_EXPRESSION_CHARS)) {
       throw ConsoleException.badRequest(
           "An expression or an exact key has at most " + MAX_EXPRESSION_CHARS + " characters.");
     }
@@ -128,7 +134,9 @@ public record MessageBrowserQuery(
   private static @Nullable String local(@Nullable String time) {
     return time == null
         ? null
-        : LocalDateTime.ofInstant(Instant.ofEpochMilli(OffsetTimestampParser.parse(time)), ZoneOffset.UTC).toString();
+        : LocalDateTime.ofInstant(
+                Instant.ofEpochMilli(OffsetTimestampParser.parse(time)), ZoneOffset.UTC)
+            .toString();
   }
 
   /**

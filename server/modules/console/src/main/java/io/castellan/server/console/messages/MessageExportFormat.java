@@ -1,6 +1,5 @@
 package io.castellan.server.console.messages;
 
-import java.util.Locale;
 import io.castellan.server.console.web.ApiJson;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -74,7 +74,9 @@ enum MessageExportFormat {
         "problem",
         record.isTruncated()
             ? "The record is too large and was truncated."
-            : record.problem() != null ? DisplayedRecord.describeProblem(record) : describe(decodedKey, decodedValue));
+            : record.problem() != null
+                ? DisplayedRecord.describeProblem(record)
+                : describe(decodedKey, decodedValue));
     if (this == JSONL) {
       fields.compute("keySchemaId", (name, none) -> schemaId(decodedKey));
       fields.compute("valueSchemaId", (name, none) -> schemaId(decodedValue));
@@ -109,7 +111,9 @@ enum MessageExportFormat {
   private Encoded encode(ScanEntry.@Nullable Field field, @Nullable Decoded decoded) {
     return decoded == null || exportedText(decoded) == null
         ? encode(field)
-        : new Encoded(decoded.text(), String.valueOf(decoded.format()).toLowerCase(Locale.ROOT).replace(' ', '-'));
+        : new Encoded(
+            decoded.text(),
+            String.valueOf(decoded.format()).toLowerCase(Locale.ROOT).replace(' ', '-'));
   }
 
   private Encoded encode(ScanEntry.@Nullable Field field) {

@@ -1,10 +1,9 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.console.web.RouteHandler;
-import io.castellan.server.console.schemas.SchemaRegistry;
-import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.web.FileDownloadResponse;
+import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
 import java.util.Locale;
 
@@ -15,25 +14,26 @@ public final class MessageRoutes {
   private MessageRoutes() {}
 
   /** Registers the console's HTTP routes for reading, producing and exporting records. */
-  public static void addTo(RouteTable routes, ClusterConnectionConfig cluster) {
+  public static void addTo(RouteTable routes, SchemaRegistry registry) {
     TopicMessageReader reader = new TopicMessageReader();
-    SchemaRegistry registry = new SchemaRegistry(cluster);
     RouteHandler<MessageBrowserQuery, RecordDecoder> decoders =
         (session, query) -> RecordDecoder.of(query.topic(), query.formats(), registry, session);
-    routes
-        .query(
-            MESSAGES,
-            "Browse, search or tail a topic's records",
-            MessageBrowserQuery.class,
-            MessageBrowserPage.class,
-            (session, query) -> MessageBrowserPage.fetch(reader, session, query, decoders.handle(session, query)));
+    routes.query(
+        MESSAGES,
+        "Browse, search or tail a topic's records",
+        MessageBrowserQuery.class,
+        MessageBrowserPage.class,
+        (session, query) ->
+            MessageBrowserPage.fetch(reader, session, query, decoders.handle(session, query)));
     routes
         .query(
             MESSAGES,
             "Show a topic's records, or why a filter is invalid",
             MessageBrowserQuery.class,
             MessageBrowserPage.Outcome.class,
-            (session, query) -> MessageBrowserPage.fetchOrExplain(reader, session, query, decoders.handle(session, query)))
+            (session, query) ->
+                MessageBrowserPage.fetchOrExplain(
+                    reader, session, query, decoders.handle(session, query)))
         .pageOnly("messages/search.jte");
     // The export routes must come before the route for a single record, whose {partition}/{offset}
     // pattern would match their paths too.
@@ -43,7 +43,9 @@ public final class MessageRoutes {
           "Return the next part of an export as " + format,
           MessageBrowserQuery.class,
           TopicExportFileChunk.class,
-          (session, query) -> TopicExportFileChunk.fetch(reader, session, query, decoders.handle(session, query), format));
+          (session, query) ->
+              TopicExportFileChunk.fetch(
+                  reader, session, query, decoders.handle(session, query), format));
     }
     routes
         .query(
@@ -51,7 +53,12 @@ public final class MessageRoutes {
             "Show one record",
             SingleKafkaRecordReader.Selection.class,
             DisplayedRecord.class,
-            (session, input) -> SingleKafkaRecordReader.fetch(reader, session, input, RecordDecoder.of(input.topic(), input.formats(), registry, session)))
+            (session, input) ->
+                SingleKafkaRecordReader.fetch(
+                    reader,
+                    session,
+                    input,
+                    RecordDecoder.of(input.topic(), input.formats(), registry, session)))
         .page("messages/details.jte");
     routes.query(
         MESSAGES + "/{partition}/{offset}/{part}",
@@ -65,8 +72,7 @@ public final class MessageRoutes {
             "Show the form for a new record",
             ProduceForm.Source.class,
             ProduceForm.class,
-            (session, input) ->
-                ProduceForm.fetch(reader, registry, session, input))
+            (session, input) -> ProduceForm.fetch(reader, registry, session, input))
         .pageOnly("messages/produce.jte");
 
     routes
@@ -98,8 +104,11 @@ public final class MessageRoutes {
             (session, input) -> RecordProducer.copy(reader, session, input))
         .describedAs(
             input ->
-                "Copy offset %d of %s-%d to topic %s".formatted(input.offset(), input.topic(), input.partition(), input.target()))
-        .confirm(input -> "Consumers will process it as a new record. In a compacted topic, it replaces the current record of its key.")
+                "Copy offset %d of %s-%d to topic %s"
+                    .formatted(input.offset(), input.topic(), input.partition(), input.target()))
+        .confirm(
+            input ->
+                "Consumers will process it as a new record. In a compacted topic, it replaces the current record of its key.")
         .thenShow(input -> UrlBuilder.path("topics", input.target(), "messages"));
   }
 }

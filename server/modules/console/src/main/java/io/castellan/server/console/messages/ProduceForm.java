@@ -1,21 +1,28 @@
 package io.castellan.server.console.messages;
 
-import java.nio.ByteBuffer;
-import java.util.stream.Collectors;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.schemas.Framing;
-import java.util.HexFormat;
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
-import java.util.OptionalInt;
-import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.schemas.Framing;
+import io.castellan.server.schemas.ParsedSchema;
+import java.nio.ByteBuffer;
+import java.util.HexFormat;
+import java.util.Objects;
+import java.util.OptionalInt;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** What the form for a new record starts with: a record to edit, or the topic's schemas. */
 public record ProduceForm(
-    String topic, int partitions, @Nullable Integer partition, Field key, Field value, boolean tombstone, String headers, FieldEncoding headerEncoding) {
+    String topic,
+    int partitions,
+    @Nullable Integer partition,
+    Field key,
+    Field value,
+    boolean tombstone,
+    String headers,
+    FieldEncoding headerEncoding) {
 
   /** Three times this, as hex or URL-encoded, must fit in a request's body. */
   private static final int MAX_EDITED_BYTES = 1 << 20;
@@ -25,7 +32,12 @@ public record ProduceForm(
    *
    * @param schema the text of the schema that encodes it by default, or null
    */
-  public record Field(String text, FieldEncoding encoding, @Nullable Integer schemaId, @Nullable String message, @Nullable String schema) {
+  public record Field(
+      String text,
+      FieldEncoding encoding,
+      @Nullable Integer schemaId,
+      @Nullable String message,
+      @Nullable String schema) {
     static Field of(String text, FieldEncoding encoding) {
       return new Field(text, encoding, null, null, null);
     }
@@ -33,22 +45,44 @@ public record ProduceForm(
 
   /** Selects a topic, and the record to edit if there is one. */
   record Source(
-      String topic, @Nullable Integer partition, @Nullable Long offset, @Nullable KeyValueDisplayFormat view, @Nullable KeyValueDisplayFormat keyView) {}
+      String topic,
+      @Nullable Integer partition,
+      @Nullable Long offset,
+      @Nullable KeyValueDisplayFormat view,
+      @Nullable KeyValueDisplayFormat keyView) {}
 
-  static ProduceForm fetch(TopicMessageReader reader, SchemaRegistry schemas, UserSession session, Source input) {
+  static ProduceForm fetch(
+      TopicMessageReader reader, SchemaRegistry schemas, UserSession session, Source input) {
     String topic = input.topic();
     int partitions = session.kafka().topic(topic).partitions().size();
     RegistryClient registry = schemas.isConfigured() ? schemas.client(session) : null;
     if (input.partition() == null || input.offset() == null) {
-      return new ProduceForm(topic, partitions, input.partition(), blank(registry, topic + "-key"), blank(registry, topic + "-value"), false, "", FieldEncoding.TEXT);
+      return new ProduceForm(
+          topic,
+          partitions,
+          input.partition(),
+          blank(registry, topic + "-key"),
+          blank(registry, topic + "-value"),
+          false,
+          "",
+          FieldEncoding.TEXT);
     }
-    RecordFormats formats = RecordFormats.of(input.keyView(), input.view(), KeyValueDisplayFormat.JSON);
+    RecordFormats formats =
+        RecordFormats.of(input.keyView(), input.view(), KeyValueDisplayFormat.JSON);
     RecordDecoder decoder = RecordDecoder.of(topic, formats, schemas, session);
-    ScanEntry record = reader.readOne(session.kafka(), topic, input.partition(), input.offset(), decoder, MAX_EDITED_BYTES);
-    if (record.problem() != null || record.isTruncated() || !record.headers().stream().allMatch(ProduceForm::hasPlainName)) {
-      throw new ConsoleException(422, "This record is too large to edit, or has a header whose name the form cannot hold.");
+    ScanEntry record =
+        reader.readOne(
+            session.kafka(), topic, input.partition(), input.offset(), decoder, MAX_EDITED_BYTES);
+    if (record.problem() != null
+        || record.isTruncated()
+        || !record.headers().stream().allMatch(ProduceForm::hasPlainName)) {
+      throw new ConsoleException(
+          422,
+          "This record is too large to edit, or has a header whose name the form cannot hold.");
     }
-    boolean textHeaders = record.headers().stream().allMatch(h -> h.value() == null || plainText(h.value(), false) != null);
+    boolean textHeaders =
+        record.headers().stream()
+            .allMatch(h -> h.value() == null || plainText(h.value(), false) != null);
     return new ProduceForm(
         topic,
         partitions,
@@ -57,7 +91,12 @@ public record ProduceForm(
         edited(registry, record.value(), formats.value(), true),
         record.value() == null,
         record.headers().stream()
-            .map(h -> h.name() + (h.value() == null ? "" : "=" + (textHeaders ? plainText(h.value(), false) : hex(h.value()))))
+            .map(
+                h ->
+                    h.name()
+                        + (h.value() == null
+                            ? ""
+                            : "=" + (textHeaders ? plainText(h.value(), false) : hex(h.value()))))
             .collect(Collectors.joining("\n")),
         textHeaders ? FieldEncoding.TEXT : FieldEncoding.HEX);
   }
@@ -70,7 +109,12 @@ public record ProduceForm(
   private static Field blank(@Nullable RegistryClient registry, String subject) {
     try {
       if (registry != null) {
-        return new Field("", FieldEncoding.SCHEMA, null, null, registry.pretty(registry.version(subject, null).schema()));
+        return new Field(
+            "",
+            FieldEncoding.SCHEMA,
+            null,
+            null,
+            registry.pretty(registry.version(subject, null).schema()));
       }
     } catch (ConsoleException e) {
       // The topic has no such subject, or the registry is down. The other formats still work.
@@ -79,32 +123,51 @@ public record ProduceForm(
   }
 
   private static Field edited(
-      @Nullable RegistryClient registry, ScanEntry.@Nullable Field field, KeyValueDisplayFormat format, boolean multiline) {
+      @Nullable RegistryClient registry,
+      ScanEntry.@Nullable Field field,
+      KeyValueDisplayFormat format,
+      boolean multiline) {
     if (field == null) {
       return Field.of("", FieldEncoding.TEXT);
     }
     Decoded decoded = field.decoded();
-    String text = decoded == null || decoded.truncated() || decoded.schemaMissing() ? null : decoded.text();
+    String text =
+        decoded == null || decoded.truncated() || decoded.schemaMissing() ? null : decoded.text();
     FieldEncoding scalar = FieldEncoding.ofScalar(format, field.size());
     if (text != null && scalar != null) {
       return Field.of(text, scalar);
     }
     ByteBuffer stored = ByteBuffer.wrap(field.bytes());
     OptionalInt id = Framing.schemaId(stored);
-    if (text != null && registry != null && id.isPresent() && decoded != null && decoded.schemaId() != null) {
+    if (text != null
+        && registry != null
+        && id.isPresent()
+        && decoded != null
+        && decoded.schemaId() != null) {
       ParsedSchema schema = registry.schema(id.getAsInt());
       String indented = multiline ? JsonIndenter.indent(text) : null;
       return new Field(
-          Objects.requireNonNullElse(indented, text), FieldEncoding.SCHEMA, id.getAsInt(), schema.messageName(Framing.payload(stored)), schema.pretty());
+          Objects.requireNonNullElse(indented, text),
+          FieldEncoding.SCHEMA,
+          id.getAsInt(),
+          schema.messageName(Framing.payload(stored)),
+          schema.pretty());
     }
     String plain = plainText(field, multiline);
-    return plain == null ? Field.of(hex(field), FieldEncoding.HEX) : Field.of(plain, FieldEncoding.TEXT);
+    return plain == null
+        ? Field.of(hex(field), FieldEncoding.HEX)
+        : Field.of(plain, FieldEncoding.TEXT);
   }
 
   /** Returns null if a form would change the text: it drops or rewrites some line breaks. */
   private static @Nullable String plainText(ScanEntry.Field field, boolean multiline) {
     String text = RecordFieldDisplayText.decodeText(field);
-    return text == null || text.contains("\r") || text.startsWith("\n") || (!multiline && text.contains("\n")) ? null : text;
+    return text == null
+            || text.contains("\r")
+            || text.startsWith("\n")
+            || (!multiline && text.contains("\n"))
+        ? null
+        : text;
   }
 
   private static String hex(ScanEntry.Field field) {

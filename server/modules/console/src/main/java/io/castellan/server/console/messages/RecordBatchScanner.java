@@ -1,8 +1,5 @@
 package io.castellan.server.console.messages;
 
-import java.util.ArrayList;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
 import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
@@ -11,8 +8,11 @@ import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Decompresses the batches of one partition and copies the records that match a scan's filter. */
 final class RecordBatchScanner {
@@ -93,7 +93,8 @@ final class RecordBatchScanner {
       budget.addScanned(expandedBytes);
     }
     if (problem != null && nextOffset <= lastOffset && matches.wantsMore()) {
-      matches.add(new Match(ScanEntry.unreadable(partition, nextOffset, lastOffset, problem), null));
+      matches.add(
+          new Match(ScanEntry.unreadable(partition, nextOffset, lastOffset, problem), null));
     }
     return matches.result();
   }
@@ -162,7 +163,8 @@ final class RecordBatchScanner {
         if (match.toDecode() != null) {
           // With a filter, stopping here would make the next request filter the batch again.
           if (!entries.isEmpty()
-              && (retained >= RecordScanLimiter.MAX_RETAINED_BYTES || (timer.isSpent() && options.filter().isEmpty()))) {
+              && (retained >= RecordScanLimiter.MAX_RETAINED_BYTES
+                  || (timer.isSpent() && options.filter().isEmpty()))) {
             break;
           }
           entry = entry.decode(match.toDecode(), options.decoder(), options.maxFieldBytes());

@@ -1,37 +1,35 @@
 package io.castellan.server.console.messages;
 
-import java.math.BigInteger;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import java.nio.ByteBuffer;
-import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.schemas.Framing;
-import java.util.function.Function;
-import java.util.HashMap;
-import java.io.IOException;
-import io.castellan.server.console.topics.InternalTopics;
-import io.castellan.server.schemas.InvalidDataException;
 import com.fasterxml.jackson.databind.JsonNode;
-import java.util.LinkedHashSet;
-import java.util.Map;
-import org.jspecify.annotations.Nullable;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import java.util.Optional;
-import java.util.OptionalInt;
-import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.schemas.SchemaLabels;
 import io.castellan.server.console.schemas.SchemaRegistry;
-import io.castellan.server.schemas.parser.Schemaless;
-import java.util.Set;
-import java.util.function.Supplier;
-import java.util.UUID;
-import io.netty.buffer.Unpooled;
+import io.castellan.server.console.topics.InternalTopics;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.schemas.Framing;
+import io.castellan.server.schemas.InvalidDataException;
+import io.castellan.server.schemas.ParsedSchema;
+import io.castellan.server.schemas.parser.Schemaless;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.io.Writer;
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.StringWriter;
+import java.math.BigInteger;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decodes the keys and values of one topic for one console request: numbers, Kafka's internal
@@ -62,14 +60,16 @@ final class RecordDecoder {
     }
   }
 
-  RecordDecoder(String topic, RecordFormats formats, @Nullable RegistryClient registry, WorkTimer timer) {
+  RecordDecoder(
+      String topic, RecordFormats formats, @Nullable RegistryClient registry, WorkTimer timer) {
     this.topic = topic;
     this.formats = formats;
     this.registry = registry;
     this.timer = timer;
   }
 
-  static RecordDecoder of(String topic, RecordFormats formats, SchemaRegistry registry, UserSession session) {
+  static RecordDecoder of(
+      String topic, RecordFormats formats, SchemaRegistry registry, UserSession session) {
     RegistryClient client = registry.isConfigured() ? registry.client(session) : null;
     return new RecordDecoder(topic, formats, client, new WorkTimer(System::nanoTime));
   }
@@ -94,7 +94,8 @@ final class RecordDecoder {
         || mayDecode(formats.value(), fields.value(), fields.valueId());
   }
 
-  private boolean mayDecode(KeyValueDisplayFormat format, @Nullable ByteBuf bytes, @Nullable ByteBuf id) {
+  private boolean mayDecode(
+      KeyValueDisplayFormat format, @Nullable ByteBuf bytes, @Nullable ByteBuf id) {
     return bytes != null
         && !format.isRaw()
         && (format.isScalar()
@@ -105,12 +106,17 @@ final class RecordDecoder {
 
   /** Returns null if there is nothing to decode. */
   @Nullable Decoded key(StoredFields fields) {
-    return decode(formats.key(), fields.key(), fields.keyId(), key -> InternalRecords.key(topic, key));
+    return decode(
+        formats.key(), fields.key(), fields.keyId(), key -> InternalRecords.key(topic, key));
   }
 
   /** Returns null if there is nothing to decode. */
   @Nullable Decoded value(StoredFields fields) {
-    return decode(formats.value(), fields.value(), fields.valueId(), value -> InternalRecords.value(topic, fields.key(), value));
+    return decode(
+        formats.value(),
+        fields.value(),
+        fields.valueId(),
+        value -> InternalRecords.value(topic, fields.key(), value));
   }
 
   private @Nullable Decoded decode(
@@ -141,16 +147,22 @@ final class RecordDecoder {
     ByteBuffer in = ByteBuffer.wrap(ByteBufUtil.getBytes(bytes));
     return switch (format) {
       case INTEGER -> new BigInteger(in.array()).toString();
-      case DOUBLE -> in.remaining() == Float.BYTES ? Float.toString(in.getFloat()) : Double.toString(in.getDouble());
+      case DOUBLE ->
+          in.remaining() == Float.BYTES
+              ? Float.toString(in.getFloat())
+              : Double.toString(in.getDouble());
       default -> new UUID(in.getLong(), in.getLong()).toString();
     };
   }
 
   private static @Nullable Framed unframe(ByteBuf bytes, @Nullable ByteBuf idHeader) {
     // The header has what would otherwise precede the payload, Protobuf's message indexes too.
-    ByteBuffer data = (idHeader == null ? bytes : Unpooled.copiedBuffer(idHeader, bytes)).nioBuffer().slice();
+    ByteBuffer data =
+        (idHeader == null ? bytes : Unpooled.copiedBuffer(idHeader, bytes)).nioBuffer().slice();
     if (idHeader != null && idHeader.readableBytes() >= GUID_HEADER_BYTES && data.get(0) == 1) {
-      return new Framed(new UUID(data.getLong(1), data.getLong(1 + Long.BYTES)), data.position(GUID_HEADER_BYTES).slice());
+      return new Framed(
+          new UUID(data.getLong(1), data.getLong(1 + Long.BYTES)),
+          data.position(GUID_HEADER_BYTES).slice());
     }
     OptionalInt id = Framing.schemaId(data);
     return id.isPresent() ? new Framed(id.getAsInt(), Framing.payload(data)) : null;
@@ -159,7 +171,11 @@ final class RecordDecoder {
   private Decoded withSchema(Framed framed, int size) {
     ParsedSchema schema = lookUp(framed.id());
     if (schema != null) {
-      return read(SchemaLabels.of(schema.type()), framed.number(), size, () -> schema.decode(framed.payload()));
+      return read(
+          SchemaLabels.of(schema.type()),
+          framed.number(),
+          size,
+          () -> schema.decode(framed.payload()));
     }
     Optional<Decoded> guessed =
         size > RecordScanLimiter.MAX_DECODED_BYTES
@@ -188,7 +204,8 @@ final class RecordDecoder {
       }
       // Any data that starts with a zero byte seems to name a schema, so an unknown id is no alarm.
       boolean unknown = e.status() == 404;
-      lookupFailures.put(id, unknown ? "The schema registry has no schema " + id + "." : e.getMessage());
+      lookupFailures.put(
+          id, unknown ? "The schema registry has no schema " + id + "." : e.getMessage());
       if (!unknown && warnings.size() < MAX_WARNINGS) {
         warnings.add("Some records are not decoded. " + e.getMessage());
       }
@@ -196,7 +213,8 @@ final class RecordDecoder {
     }
   }
 
-  private Decoded read(String format, @Nullable Integer schemaId, int size, Supplier<JsonNode> reader) {
+  private Decoded read(
+      String format, @Nullable Integer schemaId, int size, Supplier<JsonNode> reader) {
     if (size > RecordScanLimiter.MAX_DECODED_BYTES) {
       return Decoded.failed(schemaId, tooLarge());
     }
@@ -242,6 +260,8 @@ final class RecordDecoder {
   }
 
   private static String tooLarge() {
-    return "The console decodes at most " + NumberAndTimeFormatter.bytes((long) RecordScanLimiter.MAX_DECODED_BYTES) + ".";
+    return "The console decodes at most "
+        + NumberAndTimeFormatter.bytes((long) RecordScanLimiter.MAX_DECODED_BYTES)
+        + ".";
   }
 }

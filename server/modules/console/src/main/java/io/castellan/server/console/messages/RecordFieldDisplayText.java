@@ -1,14 +1,14 @@
 package io.castellan.server.console.messages;
 
-import java.util.List;
-import java.util.stream.Stream;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.netty.buffer.Unpooled;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** A key, a value or a header value, formatted for display. */
@@ -18,7 +18,8 @@ public record RecordFieldDisplayText(
     int sizeBytes,
     @OpenApiDescription("Whether the bytes are not UTF-8 text") boolean binary,
     @OpenApiDescription("Whether the text shows only the first bytes") boolean truncated,
-    @OpenApiDescription("Null unless the bytes have a schema or are read as a number") @Nullable Decoding decoding) {
+    @OpenApiDescription("Null unless the bytes have a schema or are read as a number")
+        @Nullable Decoding decoding) {
 
   /**
    * The maximum number of bytes of a key or value to show in hexadecimal. The limit is low because
@@ -33,13 +34,18 @@ public record RecordFieldDisplayText(
 
   /** How a key or value was decoded, or why it was not. */
   public record Decoding(
-      @OpenApiDescription("What the text was decoded from, such as Avro; null if it shows the stored bytes") @Nullable String format,
+      @OpenApiDescription(
+              "What the text was decoded from, such as Avro; null if it shows the stored bytes")
+          @Nullable String format,
       @Nullable Integer schemaId,
-      @OpenApiDescription("Whether the schema could not be loaded, so that any format is a guess") boolean schemaMissing,
+      @OpenApiDescription("Whether the schema could not be loaded, so that any format is a guess")
+          boolean schemaMissing,
       @Nullable String problem,
-      @OpenApiDescription("The text found in bytes whose schema is missing") List<String> strings) {}
+      @OpenApiDescription("The text found in bytes whose schema is missing")
+          List<String> strings) {}
 
-  RecordFieldDisplayText(KeyValueDisplayFormat format, String text, int sizeBytes, boolean binary, boolean truncated) {
+  RecordFieldDisplayText(
+      KeyValueDisplayFormat format, String text, int sizeBytes, boolean binary, boolean truncated) {
     this(format, text, sizeBytes, binary, truncated, null);
   }
 
@@ -58,15 +64,26 @@ public record RecordFieldDisplayText(
     return decoded == null ? ofBytes(field, view) : ofDecoded(field, decoded, view);
   }
 
-  private static RecordFieldDisplayText ofDecoded(ScanEntry.Field field, Decoded decoded, KeyValueDisplayFormat view) {
+  private static RecordFieldDisplayText ofDecoded(
+      ScanEntry.Field field, Decoded decoded, KeyValueDisplayFormat view) {
     String text = decoded.text();
     List<String> strings = text == null && decoded.schemaMissing() ? strings(field) : List.of();
-    var decoding = new Decoding(decoded.format(), decoded.schemaId(), decoded.schemaMissing(), decoded.problem(), strings);
+    var decoding =
+        new Decoding(
+            decoded.format(),
+            decoded.schemaId(),
+            decoded.schemaMissing(),
+            decoded.problem(),
+            strings);
     if (text == null) {
       RecordFieldDisplayText raw = ofBytes(field, view);
-      return new RecordFieldDisplayText(raw.format, raw.text, raw.sizeBytes, raw.binary, raw.truncated, decoding);
+      return new RecordFieldDisplayText(
+          raw.format, raw.text, raw.sizeBytes, raw.binary, raw.truncated, decoding);
     }
-    String json = view == KeyValueDisplayFormat.JSON && !decoded.truncated() ? JsonIndenter.indent(text) : null;
+    String json =
+        view == KeyValueDisplayFormat.JSON && !decoded.truncated()
+            ? JsonIndenter.indent(text)
+            : null;
     return new RecordFieldDisplayText(
         json == null ? KeyValueDisplayFormat.TEXT : KeyValueDisplayFormat.JSON,
         json == null ? text : json,
@@ -77,8 +94,15 @@ public record RecordFieldDisplayText(
   }
 
   private static List<String> strings(ScanEntry.Field field) {
-    String text = new String(field.bytes(), 0, Math.min(field.bytes().length, MAX_HEX_BYTES), StandardCharsets.UTF_8);
-    return Stream.of(text.split("[\\p{C}\\uFFFD]+")).filter(run -> run.length() >= MIN_READABLE_CHARS).toList();
+    String text =
+        new String(
+            field.bytes(),
+            0,
+            Math.min(field.bytes().length, MAX_HEX_BYTES),
+            StandardCharsets.UTF_8);
+    return Stream.of(text.split("[\\p{C}\\uFFFD]+"))
+        .filter(run -> run.length() >= MIN_READABLE_CHARS)
+        .toList();
   }
 
   /** Returns whether the text is decoded, and not the stored bytes. */

@@ -1,14 +1,14 @@
 package io.castellan.server.console.messages;
 
-import java.util.ArrayList;
+import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.regex.CostLimitedRegex;
-import java.util.List;
-import org.jspecify.annotations.Nullable;
-import java.util.function.Predicate;
-import io.castellan.kafka.protocol.record.RecordHeader;
-import java.nio.charset.StandardCharsets;
 import io.netty.buffer.Unpooled;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** The conditions of one search. A record must meet all of them. */
 final class RecordFilter {
@@ -73,7 +73,8 @@ final class RecordFilter {
     for (RecordHeader header : ScanEntry.headersOf(record.record())) {
       byte[] name = (header.key() + "=").getBytes(StandardCharsets.UTF_8);
       byte[] content = header.value();
-      if (substring.isIn(content == null ? Unpooled.wrappedBuffer(name) : Unpooled.wrappedBuffer(name, content))) {
+      if (substring.isIn(
+          content == null ? Unpooled.wrappedBuffer(name) : Unpooled.wrappedBuffer(name, content))) {
         return true;
       }
     }
@@ -83,7 +84,8 @@ final class RecordFilter {
   private static Predicate<Candidate.Field> regex(String pattern, WorkTimer timer) {
     CostLimitedRegex regex = compile(pattern);
     // Such a pattern may have been written for JSON as the record page indents it.
-    boolean expectsSpace = pattern.contains(" ") || pattern.contains("\\s") || pattern.contains("\\n");
+    boolean expectsSpace =
+        pattern.contains(" ") || pattern.contains("\\s") || pattern.contains("\\n");
     return field -> {
       String text = field.text();
       return text != null

@@ -1,12 +1,13 @@
 package io.castellan.server.console.messages;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import io.castellan.server.console.common.UrlBuilder;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /** The formats in which a request reads keys and values. */
 public record RecordFormats(KeyValueDisplayFormat key, KeyValueDisplayFormat value) {
-  static final RecordFormats RAW = new RecordFormats(KeyValueDisplayFormat.HEX, KeyValueDisplayFormat.HEX);
+  static final RecordFormats RAW =
+      new RecordFormats(KeyValueDisplayFormat.HEX, KeyValueDisplayFormat.HEX);
 
   /** A {@code view} also applies to keys, unless it is scalar: a count rarely has a numeric key. */
   static RecordFormats of(

@@ -1,9 +1,5 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.server.schemas.Framing;
-import io.castellan.server.schemas.InvalidDataException;
-import io.castellan.server.console.schemas.RegistryClient;
-import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
@@ -14,15 +10,17 @@ import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.schemas.RegistryClient;
+import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.schemas.Framing;
+import io.castellan.server.schemas.InvalidDataException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
-import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.ThreadLocalRandom;
@@ -48,14 +46,18 @@ final class RecordProducer {
           @Nullable Integer partition,
       @Nullable String key,
       @OpenApiDescription("The default is TEXT") @Nullable FieldEncoding keyEncoding,
-      @OpenApiDescription("For SCHEMA: its latest version is used. The default is TOPIC-key") @Nullable String keySubject,
+      @OpenApiDescription("For SCHEMA: its latest version is used. The default is TOPIC-key")
+          @Nullable String keySubject,
       @OpenApiDescription("For SCHEMA, in place of a subject") @Nullable Integer keySchemaId,
-      @OpenApiDescription("For a Protobuf SCHEMA; the default is the first message") @Nullable String keyMessage,
+      @OpenApiDescription("For a Protobuf SCHEMA; the default is the first message")
+          @Nullable String keyMessage,
       @OpenApiDescription("The default is an empty value") @Nullable String value,
       @OpenApiDescription("The default is TEXT") @Nullable FieldEncoding valueEncoding,
-      @OpenApiDescription("For SCHEMA: its latest version is used. The default is TOPIC-value") @Nullable String valueSubject,
+      @OpenApiDescription("For SCHEMA: its latest version is used. The default is TOPIC-value")
+          @Nullable String valueSubject,
       @OpenApiDescription("For SCHEMA, in place of a subject") @Nullable Integer valueSchemaId,
-      @OpenApiDescription("For a Protobuf SCHEMA; the default is the first message") @Nullable String valueMessage,
+      @OpenApiDescription("For a Protobuf SCHEMA; the default is the first message")
+          @Nullable String valueMessage,
       @OpenApiDescription("Send a null value") boolean tombstone,
       @OpenApiDescription("Lines of name=value; a name alone has a null value")
           List<String> headers,
@@ -74,8 +76,11 @@ final class RecordProducer {
       int partition,
       long offset,
       @OpenApiDescription("The default is the record's own topic") @Nullable String toTopic,
-      @OpenApiDescription("The default is the record's own in its own topic, and otherwise as for a new record") @Nullable Integer toPartition,
-      @OpenApiDescription("Keep the record's timestamp, instead of using the current time") boolean keepTimestamp) {
+      @OpenApiDescription(
+              "The default is the record's own in its own topic, and otherwise as for a new record")
+          @Nullable Integer toPartition,
+      @OpenApiDescription("Keep the record's timestamp, instead of using the current time")
+          boolean keepTimestamp) {
     String target() {
       return toTopic == null ? topic : toTopic.strip();
     }
@@ -87,7 +92,13 @@ final class RecordProducer {
       String subject = Objects.requireNonNullElse(input.keySubject(), input.topic() + "-key");
       key =
           input.keyEncoding() == FieldEncoding.SCHEMA
-              ? encode(registry.client(session), "key", input.key(), subject, input.keySchemaId(), input.keyMessage())
+              ? encode(
+                  registry.client(session),
+                  "key",
+                  input.key(),
+                  subject,
+                  input.keySchemaId(),
+                  input.keyMessage())
               : encode("key", input.key(), input.keyEncoding());
     }
     byte[] value = null;
@@ -96,22 +107,39 @@ final class RecordProducer {
       String subject = Objects.requireNonNullElse(input.valueSubject(), input.topic() + "-value");
       value =
           input.valueEncoding() == FieldEncoding.SCHEMA
-              ? encode(registry.client(session), "value", text, subject, input.valueSchemaId(), input.valueMessage())
+              ? encode(
+                  registry.client(session),
+                  "value",
+                  text,
+                  subject,
+                  input.valueSchemaId(),
+                  input.valueMessage())
               : encode("value", text, input.valueEncoding());
     }
     return "Produced the record to "
-        + send(session, input.topic(), input.partition(), System.currentTimeMillis(), key, value, headers(input));
+        + send(
+            session,
+            input.topic(),
+            input.partition(),
+            System.currentTimeMillis(),
+            key,
+            value,
+            headers(input));
   }
 
   /** Produces a record's key, value and headers again, byte for byte. */
   static String copy(TopicMessageReader reader, UserSession session, Copy input) {
     ScanEntry record =
-        SingleKafkaRecordReader.readStored(reader, session, input.topic(), input.partition(), input.offset());
+        SingleKafkaRecordReader.readStored(
+            reader, session, input.topic(), input.partition(), input.offset());
     if (record.isTruncated()) {
-      throw new ConsoleException(422, "The record has more headers than the console reads, so it cannot copy it.");
+      throw new ConsoleException(
+          422, "The record has more headers than the console reads, so it cannot copy it.");
     }
     boolean staysInPartition = input.toPartition() == null && input.target().equals(input.topic());
-    return "Copied the record to topic " + input.target() + ", "
+    return "Copied the record to topic "
+        + input.target()
+        + ", "
         + send(
             session,
             input.target(),
@@ -119,7 +147,9 @@ final class RecordProducer {
             input.keepTimestamp() ? record.timestamp() : System.currentTimeMillis(),
             bytes(record.key()),
             bytes(record.value()),
-            record.headers().stream().map(h -> new RecordHeader(h.name(), bytes(h.value()))).toList());
+            record.headers().stream()
+                .map(h -> new RecordHeader(h.name(), bytes(h.value())))
+                .toList());
   }
 
   private static byte @Nullable [] bytes(ScanEntry.@Nullable Field field) {
@@ -171,11 +201,7 @@ final class RecordProducer {
             .get(0);
     KafkaErrorTranslator.check(
         result.errorCode(), errorMessage(result), "produce to topic " + name);
-    return "partition "
-        + partition
-        + " at offset "
-        + result.baseOffset()
-        + ".";
+    return "partition " + partition + " at offset " + result.baseOffset() + ".";
   }
 
   private static @Nullable String errorMessage(Produce.Response.PartitionProduceResponse result) {
@@ -233,12 +259,18 @@ final class RecordProducer {
 
   /** Encodes JSON behind a schema id, as Confluent's serializers do. */
   private static byte[] encode(
-      RegistryClient registry, String field, String json, String subject, @Nullable Integer schemaId, @Nullable String message) {
+      RegistryClient registry,
+      String field,
+      String json,
+      String subject,
+      @Nullable Integer schemaId,
+      @Nullable String message) {
     int id = schemaId != null ? schemaId : registry.version(subject, null).id();
     try {
       return Framing.frame(id, registry.schema(id).encode(json, message));
     } catch (InvalidDataException e) {
-      throw ConsoleException.badRequest("The " + field + " does not match schema " + id + ": " + e.getMessage());
+      throw ConsoleException.badRequest(
+          "The " + field + " does not match schema " + id + ": " + e.getMessage());
     }
   }
 }

@@ -116,13 +116,20 @@ record ScanEntry(
   /** Returns this record with its key and value decoded, each to at most {@code maxChars}. */
   ScanEntry decode(StoredFields fields, RecordDecoder decoder, int maxChars) {
     return new ScanEntry(
-        partition, offset, lastOffset, timestamp, batch,
+        partition,
+        offset,
+        lastOffset,
+        timestamp,
+        batch,
         with(key, decoder.key(fields), maxChars),
         with(value, decoder.value(fields), maxChars),
-        headers, headerCount, problem);
+        headers,
+        headerCount,
+        problem);
   }
 
-  private static @Nullable Field with(@Nullable Field field, @Nullable Decoded decoded, int maxChars) {
+  private static @Nullable Field with(
+      @Nullable Field field, @Nullable Decoded decoded, int maxChars) {
     return field == null || decoded == null
         ? field
         : new Field(field.prefix(), field.size(), decoded.truncate(maxChars));

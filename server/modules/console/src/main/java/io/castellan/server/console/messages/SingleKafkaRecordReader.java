@@ -5,7 +5,6 @@ import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import java.util.Locale;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Reads one record, to show it or to download its key or value. */
@@ -20,7 +19,8 @@ public final class SingleKafkaRecordReader {
       int partition,
       long offset,
       @OpenApiDescription("The default is JSON") @Nullable KeyValueDisplayFormat view,
-      @OpenApiDescription("The default is view, or JSON if that is a number or UUID") @Nullable KeyValueDisplayFormat keyView) {
+      @OpenApiDescription("The default is view, or JSON if that is a number or UUID")
+          @Nullable KeyValueDisplayFormat keyView) {
     public RecordFormats formats() {
       return RecordFormats.of(keyView, view, KeyValueDisplayFormat.JSON);
     }
@@ -33,17 +33,30 @@ public final class SingleKafkaRecordReader {
 
   record PartSelection(String topic, int partition, long offset, Part part) {}
 
-  static DisplayedRecord fetch(TopicMessageReader reader, UserSession session, Selection input, RecordDecoder decoder) {
+  static DisplayedRecord fetch(
+      TopicMessageReader reader, UserSession session, Selection input, RecordDecoder decoder) {
     return DisplayedRecord.of(
         reader.readOne(
-            session.kafka(), input.topic(), input.partition(), input.offset(), decoder, MAX_SHOWN_BYTES),
+            session.kafka(),
+            input.topic(),
+            input.partition(),
+            input.offset(),
+            decoder,
+            MAX_SHOWN_BYTES),
         input.formats());
   }
 
   /** Reads all of a record's key and value, without decoding them. */
-  static ScanEntry readStored(TopicMessageReader reader, UserSession session, String topic, int partition, long offset) {
+  static ScanEntry readStored(
+      TopicMessageReader reader, UserSession session, String topic, int partition, long offset) {
     ScanEntry record =
-        reader.readOne(session.kafka(), topic, partition, offset, RecordDecoder.none(), RecordScanLimiter.MAX_RECORD_BYTES);
+        reader.readOne(
+            session.kafka(),
+            topic,
+            partition,
+            offset,
+            RecordDecoder.none(),
+            RecordScanLimiter.MAX_RECORD_BYTES);
     if (record.problem() != null) {
       throw new ConsoleException(422, record.problem());
     }
@@ -52,7 +65,8 @@ public final class SingleKafkaRecordReader {
 
   static FileDownloadResponse download(
       TopicMessageReader reader, UserSession session, PartSelection input) {
-    ScanEntry record = readStored(reader, session, input.topic(), input.partition(), input.offset());
+    ScanEntry record =
+        readStored(reader, session, input.topic(), input.partition(), input.offset());
     String part = input.part().name().toLowerCase(Locale.ROOT);
     ScanEntry.Field field = input.part() == Part.KEY ? record.key() : record.value();
     if (field == null) {

@@ -1,11 +1,11 @@
 package io.castellan.server.console.messages;
 
-import io.netty.buffer.ByteBuf;
-import org.jspecify.annotations.Nullable;
-import io.castellan.kafka.protocol.record.RecordHeader;
-import java.util.stream.Stream;
-import io.netty.buffer.Unpooled;
 import io.castellan.kafka.protocol.record.Record;
+import io.castellan.kafka.protocol.record.RecordHeader;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The bytes of a record that decoding needs.
@@ -14,7 +14,10 @@ import io.castellan.kafka.protocol.record.Record;
  * @param valueId the same for the value
  */
 record StoredFields(
-    @Nullable ByteBuf key, @Nullable ByteBuf value, @Nullable ByteBuf keyId, @Nullable ByteBuf valueId) {
+    @Nullable ByteBuf key,
+    @Nullable ByteBuf value,
+    @Nullable ByteBuf keyId,
+    @Nullable ByteBuf valueId) {
 
   /** Returns a view that is valid as long as the record. */
   static StoredFields of(Record record) {
@@ -43,6 +46,8 @@ record StoredFields(
   }
 
   int sizeBytes() {
-    return Stream.of(key, value, keyId, valueId).mapToInt(b -> b == null ? 0 : b.readableBytes()).sum();
+    return Stream.of(key, value, keyId, valueId)
+        .mapToInt(b -> b == null ? 0 : b.readableBytes())
+        .sum();
   }
 }

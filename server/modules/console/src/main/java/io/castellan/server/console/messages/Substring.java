@@ -2,12 +2,12 @@ package io.castellan.server.console.messages;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
-import org.jspecify.annotations.Nullable;
-import java.nio.charset.StandardCharsets;
 import io.netty.buffer.Unpooled;
 import io.netty.buffer.search.AbstractSearchProcessorFactory;
 import io.netty.buffer.search.SearchProcessor;
 import io.netty.buffer.search.SearchProcessorFactory;
+import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Text to find in a record, ignoring the case of ASCII letters. It compares UTF-8 bytes in linear
@@ -57,7 +57,10 @@ final class Substring {
     return first >= 0 && (bytes.getByte(first) == '{' || bytes.getByte(first) == '[');
   }
 
-  /** Drops white space around punctuation, also in strings: a fragment has no telling where they are. */
+  /**
+   * Drops white space around punctuation, also in strings: a fragment has no telling where they
+   * are.
+   */
   private static ByteBuf compact(ByteBuf text) {
     byte[] bytes = ByteBufUtil.getBytes(text);
     int length = 0;

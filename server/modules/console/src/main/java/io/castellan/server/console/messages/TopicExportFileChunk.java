@@ -20,13 +20,16 @@ record TopicExportFileChunk(
       TopicMessageReader reader,
       UserSession session,
       MessageBrowserQuery query,
-      RecordDecoder decoder, MessageExportFormat format) {
+      RecordDecoder decoder,
+      MessageExportFormat format) {
     TopicMessageReader.Step step =
         reader.read(
-            session.kafka(), query,
+            session.kafka(),
+            query,
             RecordFilter.of(query, decoder.timer()),
             query.decode() || query.hasFilter() ? decoder : RecordDecoder.none(),
-            query.limitOr(MAX_RECORDS, MAX_RECORDS), RecordScanLimiter.MAX_DECODED_BYTES);
+            query.limitOr(MAX_RECORDS, MAX_RECORDS),
+            RecordScanLimiter.MAX_DECODED_BYTES);
     List<ScanEntry> records = step.scan().records();
     StringBuilder content = new StringBuilder(query.cursor() == null ? format.fileHeader() : "");
     records.forEach(record -> content.append(format.format(record, query.decode())));

@@ -1,13 +1,12 @@
 package io.castellan.server.console.messages;
 
-import java.util.Comparator;
-import org.jspecify.annotations.Nullable;
-import io.castellan.server.console.common.OffsetTimestampParser;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.common.OffsetTimestampParser;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,6 +16,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads topics for the message searches, exports and live tails of all console users. Thread-safe.
@@ -60,7 +60,13 @@ final class TopicMessageReader {
       List<String> warnings) {}
 
   /** Reads the next records that a query selects. */
-  Step read(KafkaClusterClient kafka, MessageBrowserQuery query, RecordFilter filter, RecordDecoder decoder, int limit, int maxFieldBytes) {
+  Step read(
+      KafkaClusterClient kafka,
+      MessageBrowserQuery query,
+      RecordFilter filter,
+      RecordDecoder decoder,
+      int limit,
+      int maxFieldBytes) {
     Map<Integer, Long> positions =
         query.cursor() == null ? new HashMap<>() : cursors.decode(query.cursor());
     TopicOffsets offsets = TopicOffsets.fetch(kafka, query.topic(), query.partition());
@@ -84,7 +90,8 @@ final class TopicMessageReader {
             kafka,
             offsets,
             ranges,
-            new TopicScanOptions(newestFirst, filter, decoder, query.uncommitted(), limit, maxFieldBytes));
+            new TopicScanOptions(
+                newestFirst, filter, decoder, query.uncommitted(), limit, maxFieldBytes));
     warnings.addAll(decoder.warnings());
 
     boolean startsTail = live && newestFirst;
@@ -107,13 +114,24 @@ final class TopicMessageReader {
             backlog - size(ranges),
             query.uncommitted() ? 0 : Math.max(0, unstable));
     return new Step(
-        scan, offsets.partitionCount(), progress, cursors.encode(positions), keyPartition, List.copyOf(warnings));
+        scan,
+        offsets.partitionCount(),
+        progress,
+        cursors.encode(positions),
+        keyPartition,
+        List.copyOf(warnings));
   }
 
   /** Returns the partition of the query's exact key, or null if all must be read. */
   private @Nullable Integer keyPartition(
-      KafkaClusterClient kafka, MessageBrowserQuery query, TopicOffsets offsets, Map<Integer, Long> positions) {
-    if (query.exactKey() == null || query.allPartitions() || query.partition() != null || offsets.partitionCount() == 1) {
+      KafkaClusterClient kafka,
+      MessageBrowserQuery query,
+      TopicOffsets offsets,
+      Map<Integer, Long> positions) {
+    if (query.exactKey() == null
+        || query.allPartitions()
+        || query.partition() != null
+        || offsets.partitionCount() == 1) {
       return null;
     }
     ExactKey key = new ExactKey(query.exactKey(), query.formats().key());
@@ -123,14 +141,27 @@ final class TopicMessageReader {
     // The first partitions are the oldest, so they show whether others were added later.
     List<PartitionOffsetRange> ranges =
         offsets.available().stream()
-            .map(b -> new PartitionOffsetRange(b.partition(), b.logStartOffset(), b.lastStableOffset(), b.lastStableOffset()))
+            .map(
+                b ->
+                    new PartitionOffsetRange(
+                        b.partition(),
+                        b.logStartOffset(),
+                        b.lastStableOffset(),
+                        b.lastStableOffset()))
             .filter(range -> range.size() > 0)
             .sorted(Comparator.comparingInt(PartitionOffsetRange::partition))
             .limit(SAMPLED_PARTITIONS)
             .toList();
     List<ScanEntry> sample = new ArrayList<>();
     for (boolean newestFirst : List.of(false, true)) {
-      var options = new TopicScanOptions(newestFirst, RecordFilter.ALL, RecordDecoder.none(), false, SAMPLED_RECORDS, SAMPLED_KEY_BYTES);
+      var options =
+          new TopicScanOptions(
+              newestFirst,
+              RecordFilter.ALL,
+              RecordDecoder.none(),
+              false,
+              SAMPLED_RECORDS,
+              SAMPLED_KEY_BYTES);
       sample.addAll(scan(kafka, offsets, ranges, options).records());
     }
     Integer partition = key.locate(sample, offsets.partitionCount());
@@ -139,7 +170,12 @@ final class TopicMessageReader {
 
   /** Reads the record at an offset, whatever the outcome of its transaction. */
   ScanEntry readOne(
-      KafkaClusterClient kafka, String topic, int partition, long offset, RecordDecoder decoder, int maxFieldBytes) {
+      KafkaClusterClient kafka,
+      String topic,
+      int partition,
+      long offset,
+      RecordDecoder decoder,
+      int maxFieldBytes) {
     TopicOffsets offsets = TopicOffsets.fetch(kafka, topic, partition);
     if (offsets.available().isEmpty()) {
       throw ConsoleException.unavailable(
@@ -220,7 +256,10 @@ final class TopicMessageReader {
         query.until() == null
             ? Map.of()
             : PartitionOffsetLookup.fetch(
-                kafka, List.of(offsets.selected()), OffsetTimestampParser.parse(query.until()) + 1, warnings::add);
+                kafka,
+                List.of(offsets.selected()),
+                OffsetTimestampParser.parse(query.until()) + 1,
+                warnings::add);
     List<PartitionOffsetRange> ranges = new ArrayList<>();
     for (TopicOffsets.Bounds bounds : offsets.available()) {
       long start = bounds.logStartOffset();
@@ -232,9 +271,7 @@ final class TopicMessageReader {
             case NEWEST, LIVE -> newestFirst ? end : start;
             case OLDEST -> start;
             case OFFSET -> Objects.requireNonNull(query.offset());
-            case TIME ->
-                atTime.getOrDefault(
-                    id, bounds.highWatermark());
+            case TIME -> atTime.getOrDefault(id, bounds.highWatermark());
           };
       long position = Math.max(start, positions.getOrDefault(bounds.partition(), initial));
       ranges.add(

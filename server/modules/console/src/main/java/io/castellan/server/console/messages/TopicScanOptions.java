@@ -10,7 +10,7 @@ package io.castellan.server.console.messages;
 record TopicScanOptions(
     boolean newestFirst,
     RecordFilter filter,
- RecordDecoder decoder,
+    RecordDecoder decoder,
     boolean uncommitted,
     int limit,
     int maxFieldBytes) {}

@@ -1,9 +1,9 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.common.ConsoleException;
-import java.util.function.Supplier;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /**
  * Bounds the time that one console request spends decoding and matching records, which the bytes
@@ -48,7 +48,9 @@ final class WorkTimer {
     if (spentNanos > TimeUnit.SECONDS.toNanos(HARD_SECONDS)) {
       throw new ConsoleException(
           422,
-          "The search was stopped, because one record batch took more than " + HARD_SECONDS + " s to decode and filter. Use a simpler filter.");
+          "The search was stopped, because one record batch took more than "
+              + HARD_SECONDS
+              + " s to decode and filter. Use a simpler filter.");
     }
   }
 

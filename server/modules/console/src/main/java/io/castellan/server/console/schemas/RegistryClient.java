@@ -32,6 +32,9 @@ public final class RegistryClient {
   /** The time after which a console request makes no further call. */
   private static final long MAX_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** The same for calls and parsing together. The first schema of a type also loads a library. */
+  private static final long MAX_LOAD_NANOS = TimeUnit.SECONDS.toNanos(15);
+
   private static final ObjectMapper JSON =
       new ObjectMapper(
           JsonFactory.builder()
@@ -42,6 +45,7 @@ public final class RegistryClient {
   private final SchemaCache cache;
   private final String identity;
   private long spentNanos;
+  private long loadNanos;
   private long receivedChars;
 
   /** Sends a POST request, or a GET request if the body is null. */
@@ -139,7 +143,15 @@ public final class RegistryClient {
     ParsedSchema schema = cache.get(key);
     if (schema == null) {
       long charsBefore = receivedChars;
-      schema = parse(schemaText(call(path, null)));
+      if (loadNanos > MAX_LOAD_NANOS) {
+        throw ConsoleException.unavailable("The records have too many large schemas for one page.");
+      }
+      long startNanos = System.nanoTime();
+      try {
+        schema = parse(schemaText(call(path, null)));
+      } finally {
+        loadNanos += System.nanoTime() - startNanos;
+      }
       cache.put(key, schema, receivedChars - charsBefore);
     }
     return schema;

@@ -1,6 +1,5 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.web.RouteTable;
 
 /** The pages and API endpoints that show a schema registry. None of them changes it. */
@@ -10,8 +9,7 @@ public final class SchemaRoutes {
   private SchemaRoutes() {}
 
   /** Registers the routes of the Schemas section. */
-  public static void addTo(RouteTable routes, ClusterConnectionConfig cluster) {
-    SchemaRegistry registry = new SchemaRegistry(cluster);
+  public static void addTo(RouteTable routes, SchemaRegistry registry) {
     routes
         .query(
             "/schemas",

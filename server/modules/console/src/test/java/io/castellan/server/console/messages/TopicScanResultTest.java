@@ -112,8 +112,8 @@ class TopicScanResultTest {
     List<ScanEntry> forward = readAll(options(false, 2), 0);
     assertEquals(LongStream.range(0, 18).boxed().toList(), offsets(forward));
     assertTrue(forward.stream().allMatch(record -> record.problem() == null));
-    assertNull(DisplayedRecord.of(forward.get(0), KeyValueDisplayFormat.AUTO).timestamp());
-    assertEquals(17L, DisplayedRecord.of(forward.get(17), KeyValueDisplayFormat.AUTO).timestamp());
+    assertNull(DisplayedRecord.of(forward.get(0), RecordFormats.RAW).timestamp());
+    assertEquals(17L, DisplayedRecord.of(forward.get(17), RecordFormats.RAW).timestamp());
     assertEquals(
         LongStream.range(0, 18).map(i -> 17 - i).boxed().toList(),
         offsets(readAll(options(true, 2), 0)));
@@ -128,9 +128,7 @@ class TopicScanResultTest {
     append(0, batch(103, 1, new byte[] {'x'}, Compression.NONE));
 
     List<ScanEntry> found =
-        readAll(
-            new TopicScanOptions(false, contains("X"), RecordDecoder.none(), false, 50, 64),
-            0);
+        readAll(new TopicScanOptions(false, contains("X"), RecordDecoder.none(), false, 50, 64), 0);
 
     assertEquals(List.of(0L, 2L, 67L, 103L), offsets(found));
     assertEquals(List.of(1L, 2L, 102L, 103L), found.stream().map(ScanEntry::lastOffset).toList());
@@ -268,7 +266,8 @@ class TopicScanResultTest {
   }
 
   private static TopicScanOptions options(boolean newestFirst, int limit) {
-    return new TopicScanOptions(newestFirst, RecordFilter.ALL, RecordDecoder.none(), false, limit, 64);
+    return new TopicScanOptions(
+        newestFirst, RecordFilter.ALL, RecordDecoder.none(), false, limit, 64);
   }
 
   private static RecordFilter contains(String text) {

@@ -1,0 +1,332 @@
+package io.castellan.compat.console;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.ObjectMapper;
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.PortAllocator;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.ServerProcess;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.DoubleSerializer;
+import org.apache.kafka.common.serialization.LongSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests reading, finding and sending records with schemas, and the Schemas section, in a browser.
+ */
+@Tag("slow")
+@ExtendWith(ProcessLeakCheck.class)
+// NullAway is suppressed because the static fields are always initialized before any test runs.
+@SuppressWarnings("NullAway.Init")
+class RecordsBrowserTest {
+  private static final String MARKUP = "<b id=injected>bold</b>";
+  private static final String ORDER =
+      """
+      {"type":"record","name":"Order","doc":"%s","fields":[{"name":"id","type":"int"},{"name":"status","type":"string"}%s]}""";
+  private static final String PAYMENT =
+      "syntax = \"proto3\"; message Payment { int64 cents = 1; string currency = 2; }";
+  private static final String CLICK =
+      "{\"type\":\"object\",\"properties\":{\"page\":{\"type\":\"string\"}},\"required\":[\"page\"]}";
+  private static final long START_MS = System.currentTimeMillis() - 60_000;
+  private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
+  private static final int CONSOLE_PORT = PortAllocator.free();
+  private static final int REGISTRY_PORT = PortAllocator.free();
+
+  private static ServerProcess node;
+  private static HeadlessBrowser browser;
+  private static Path downloads;
+
+  @BeforeAll
+  static void start(@TempDir Path directory) throws Exception {
+    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    int kafkaPort = PortAllocator.free();
+    List<String> properties =
+        List.of(
+            "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT,
+            "castellan.schema.registry.listener=127.0.0.1:" + REGISTRY_PORT);
+    node = CastellanProcessLauncher.combinedUnder(List.of(), directory, kafkaPort, properties);
+    downloads = directory.resolve("downloads");
+    browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
+    ReadinessProbe ready = ReadinessProbe.http(CONSOLE_PORT, "/health/ready");
+    Await.until("the node to become ready", Duration.ofMinutes(1), ready::isReady);
+
+    int orderId = register("orders-value", "AVRO", ORDER.formatted(MARKUP, ""));
+    register("orders-value", "AVRO", ORDER.formatted(MARKUP, "").replace("\"int\"", "\"long\""));
+    register("payments-value", "PROTOBUF", PAYMENT);
+    register("clicks-value", "JSON", CLICK);
+    Map<String, Object> config = Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort);
+    try (Admin admin = Admin.create(config);
+        var producer =
+            new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
+      admin
+          .createTopics(
+              Stream.of("orders", "payments", "clicks", "counts", "mixed", "retries")
+                  .map(name -> new NewTopic(name, name.equals("orders") ? 3 : 1, (short) 1))
+                  .toList())
+          .all()
+          .get();
+      for (int i = 0; i < 30; i++) {
+        var record =
+            new ProducerRecord<>(
+                "orders",
+                null,
+                START_MS + i,
+                ("customer-" + i % 15).getBytes(UTF_8),
+                order(orderId, i, i % 10 == 3 ? "FAILED" : "PAID"));
+        record.headers().add("source", (i % 2 == 0 ? "web" : "app").getBytes(UTF_8));
+        producer.send(record);
+      }
+      byte[] uuid = HexFormat.of().parseHex("123e4567e89b12d3a456426614174000");
+      producer.send(
+          new ProducerRecord<>("counts", uuid, new LongSerializer().serialize("", 4_200L)));
+      producer.send(
+          new ProducerRecord<>("counts", uuid, new DoubleSerializer().serialize("", 2.5)));
+      producer.send(new ProducerRecord<>("mixed", order(orderId, 1, MARKUP)));
+      producer.send(new ProducerRecord<>("mixed", Arrays.copyOf(order(orderId, 2, "FAILED"), 9)));
+      producer.send(new ProducerRecord<>("mixed", order(777, 3, "FAILED")));
+      producer.flush();
+      admin
+          .alterConsumerGroupOffsets(
+              "billing", Map.of(new TopicPartition("mixed", 0), new OffsetAndMetadata(1)))
+          .all()
+          .get();
+    }
+  }
+
+  @AfterEach
+  void checkScripts() {
+    assertEquals(0, browser.count("#injected"));
+    assertEquals(List.of(), browser.takeScriptErrors());
+  }
+
+  @AfterAll
+  static void stop() {
+    if (browser != null) {
+      browser.close();
+    }
+    if (node != null) {
+      node.close();
+    }
+  }
+
+  @Test
+  void userFindsAndExportsAvroRecords() throws IOException {
+    open("/topics/orders/messages").expect("{\"id\":29,\"status\":\"PAID\"}", "30 records");
+    saveScreenshots("list");
+    browser.type("Value contains", "\"status\": \"FAILED\"").click("Search");
+    expectOrders(23, 13, 3);
+    browser
+        .click("More filters")
+        .type("Expression", "value.id > 5 &&")
+        .click("Search")
+        .expect("The expression is not valid");
+    saveScreenshots("invalid-filter");
+    browser.type("Expression", "value.id > 20 || headers.source == \"web\"").click("Search");
+    expectOrders(23);
+    browser.click("Export").click("CSV").expect("Exported 1 record to orders.csv.");
+    Path file = downloads.resolve("orders.csv");
+    browser.await("the decoded export", () -> Files.readString(file).contains("\"\"id\"\":23,"));
+
+    open("/topics/orders/messages")
+        .click("More filters")
+        .type("Key is exactly", "customer-1")
+        .click("Search")
+        .expect("Only partition");
+    expectOrders(16, 1);
+    saveScreenshots("exact-key");
+    browser
+        .click("Search all partitions")
+        .await("all partitions", () -> !browser.text().contains("Only partition"));
+    expectOrders(16, 1);
+    browser
+        .type("Key is exactly", "")
+        .type("Key or value matches", "^customer-1[34]$")
+        .click("Search");
+    expectOrders(29, 28, 14, 13);
+    // Typing into a date field depends on the browser's locale.
+    String until = Instant.ofEpochMilli(START_MS + 14).toString().replace("Z", "");
+    browser.evaluate("document.querySelector('[name=until]').value = '" + until + "'");
+    browser.click("Search");
+    expectOrders(14, 13);
+  }
+
+  @Test
+  void userProducesEachTypeAndSendsARecordAgain() throws IOException {
+    open("/topics/clicks/messages/new")
+        .type("Value", "{}")
+        .click("Produce")
+        .expect("does not match schema");
+    browser
+        .type("Value", "{\"page\": \"/cart\"}")
+        .click("Produce")
+        .expect("Produced the record", "{\"page\":\"/cart\"}", "JSON Schema");
+    open("/topics/payments/messages/new")
+        .type("Value", "{\"cents\": 150, \"currency\": \"EUR\"}")
+        .click("Write JSON that matches this schema")
+        .expect("message Payment");
+    saveScreenshots("produce");
+    browser.click("Produce").expect("{\"cents\":150,\"currency\":\"EUR\"}", "Protobuf");
+
+    open("/topics/mixed/messages/0/0")
+        .expect("\"status\": \"" + MARKUP + "\"")
+        .click("Send again or copy");
+    saveScreenshots("record");
+    browser
+        .type("To topic", "retries")
+        .click("Send a copy")
+        .confirm("to topic retries")
+        .expect("Copied the record", MARKUP);
+    browser
+        .click("Offset 0 of partition 0")
+        .click("Send again or copy")
+        .click("Send a copy")
+        .confirm("to topic retries")
+        .expect("at offset 1");
+    browser.click("Offset 1 of partition 0").click("Send again or copy").click("Edit and send");
+    browser
+        .type("Value", "{\"id\": 1, \"status\": \"FIXED\"}")
+        .click("Produce")
+        .expect("{\"id\":1,\"status\":\"FIXED\"}", "at offset 2");
+  }
+
+  @Test
+  void userReadsNumbersAndInternalTopics() throws IOException {
+    open("/topics/counts/messages")
+        .select("Show key as", "UUID")
+        .expect("123e4567-e89b-12d3-a456-426614174000");
+    browser
+        .select("Show value as", "Integer")
+        .expect("4200")
+        .click("Offset 1 of partition 0")
+        .click("Double")
+        .expect("2.5");
+    saveScreenshots("number");
+    open("/topics/__consumer_offsets/messages")
+        .expect("\"type\":\"OffsetCommit\",\"group\":\"billing\"", "{\"offset\":1,");
+    saveScreenshots("internal");
+  }
+
+  @Test
+  void committedOffsetLeadsToTheRecordThatTheConsumerCannotRead() throws IOException {
+    open("/groups/billing").expect("mixed");
+    saveScreenshots("group");
+    browser
+        .clickInRow("mixed", "1")
+        .expect("2 records", "It cannot be read as Avro", "Schema 777 not available", "FAILED");
+    saveScreenshots("undecodable");
+    browser
+        .click("Offset 1 of partition 0")
+        .expect("Partition 0, offset 1", "It cannot be read as Avro", "00000000  00 00 00 00");
+    saveScreenshots("mismatch");
+    browser.click("Schema 1").expect("orders-value, version 1", MARKUP);
+    saveScreenshots("schema-id");
+  }
+
+  @Test
+  void userComparesVersionsAndLearnsWhyAChangeIsIncompatible() throws IOException {
+    open("/topics").click("Schemas").expect("3 subjects", "Protobuf", "JSON Schema");
+    saveScreenshots("subjects");
+    browser
+        .click("orders-value")
+        .expect("BACKWARD", "\"long\"")
+        .select("Version", "1")
+        .expect("\"int\"", MARKUP);
+    saveScreenshots("subject");
+    browser
+        .click("Compare versions")
+        .expect("It is backward compatible.", "It is not forward compatible.");
+    assertEquals(
+        "\"type\": \"long\"", browser.evaluate("document.querySelector('ins').textContent.trim()"));
+    saveScreenshots("compare");
+    browser.click("Check a change").click("Check").expect("The registry would accept");
+    browser
+        .type("New schema", ORDER.formatted("", ",{\"name\":\"total\",\"type\":\"double\"}"))
+        .click("Check")
+        .expect("The registry would refuse");
+    assertTrue(
+        browser.evaluate("document.querySelector('.reasons').textContent").contains("total"));
+    browser.evaluate("document.querySelector('.reasons').scrollIntoView({block: 'center'})");
+    saveScreenshots("check");
+  }
+
+  private static HeadlessBrowser open(String path) {
+    return browser.open("http://127.0.0.1:" + CONSOLE_PORT + path);
+  }
+
+  private static void expectOrders(int... ids) {
+    String shown =
+        "[...document.querySelectorAll('td.message-value .mono')].map(cell => JSON.parse(cell.textContent).id)";
+    browser.await(
+        "orders " + Arrays.toString(ids),
+        () -> browser.evaluate(shown).equals(Arrays.toString(ids)));
+  }
+
+  private static void saveScreenshots(String name) throws IOException {
+    assertEquals("0", browser.horizontalOverflow());
+    for (String theme : List.of("dark", "light")) {
+      browser.evaluate("document.documentElement.dataset.theme = '" + theme + "'");
+      browser.saveScreenshot(SCREENSHOTS.resolve(theme + "-records-" + name + ".png"));
+    }
+  }
+
+  /** Returns an Avro order. Its id and the length of its status must be below 64. */
+  private static byte[] order(int schemaId, int id, String status) {
+    return ByteBuffer.allocate(7 + status.length())
+        .put((byte) 0)
+        .putInt(schemaId)
+        .put((byte) (2 * id))
+        .put((byte) (2 * status.length()))
+        .put(status.getBytes(UTF_8))
+        .array();
+  }
+
+  private static int register(String subject, String type, String schema) throws Exception {
+    ObjectMapper json = new ObjectMapper();
+    HttpRequest request =
+        HttpRequest.newBuilder(
+                URI.create(
+                    "http://127.0.0.1:" + REGISTRY_PORT + "/subjects/" + subject + "/versions"))
+            .version(HttpClient.Version.HTTP_1_1)
+            .header("Content-Type", "application/json")
+            .POST(
+                HttpRequest.BodyPublishers.ofString(
+                    json.writeValueAsString(Map.of("schemaType", type, "schema", schema))))
+            .build();
+    var response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+    assertEquals(200, response.statusCode(), response.body());
+    return json.readTree(response.body()).get("id").asInt();
+  }
+}
