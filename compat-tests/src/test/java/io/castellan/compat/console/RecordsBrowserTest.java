@@ -319,6 +319,7 @@ class RecordsBrowserTest {
         HttpRequest.newBuilder(
                 URI.create(
                     "http://127.0.0.1:" + REGISTRY_PORT + "/subjects/" + subject + "/versions"))
+            .timeout(Duration.ofMinutes(1))
             .version(HttpClient.Version.HTTP_1_1)
             .header("Content-Type", "application/json")
             .POST(

@@ -1,6 +1,5 @@
 package io.castellan.server.console;
 
-import io.castellan.server.schemas.registry.SchemaRegistry;
 import io.castellan.server.console.access.AccessRoutes;
 import io.castellan.server.console.alerts.AlertMonitor;
 import io.castellan.server.console.amqp.AmqpRoutes;
@@ -13,6 +12,7 @@ import io.castellan.server.console.history.ClusterMetricHistory;
 import io.castellan.server.console.history.HistoryRoutes;
 import io.castellan.server.console.messages.MessageRoutes;
 import io.castellan.server.console.overview.OverviewRoutes;
+import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.SchemaRoutes;
 import io.castellan.server.console.topics.TopicRoutes;
 import io.castellan.server.console.web.Authenticator;
@@ -87,7 +87,7 @@ final class ConsoleApplication implements AutoCloseable {
   }
 
   private List<Consumer<RouteTable>> kafkaSections() {
-    SchemaRegistry registry = new SchemaRegistry(cluster);
+    RegistryAccess registry = new RegistryAccess(cluster);
     return List.of(
         routes -> OverviewRoutes.addTo(routes, cluster, history, alerts),
         routes -> HistoryRoutes.addTo(routes, history),

@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.console.schemas.SchemaRegistry;
+import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.RouteTable;
@@ -14,7 +14,7 @@ public final class MessageRoutes {
   private MessageRoutes() {}
 
   /** Registers the console's HTTP routes for reading, producing and exporting records. */
-  public static void addTo(RouteTable routes, SchemaRegistry registry) {
+  public static void addTo(RouteTable routes, RegistryAccess registry) {
     TopicMessageReader reader = new TopicMessageReader();
     RouteHandler<MessageBrowserQuery, RecordDecoder> decoders =
         (session, query) -> RecordDecoder.of(query.topic(), query.formats(), registry, session);

@@ -1,8 +1,8 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
-import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.ParsedSchema;
@@ -52,7 +52,7 @@ public record ProduceForm(
       @Nullable KeyValueDisplayFormat keyView) {}
 
   static ProduceForm fetch(
-      TopicMessageReader reader, SchemaRegistry schemas, UserSession session, Source input) {
+      TopicMessageReader reader, RegistryAccess schemas, UserSession session, Source input) {
     String topic = input.topic();
     int partitions = session.kafka().topic(topic).partitions().size();
     RegistryClient registry = schemas.isConfigured() ? schemas.client(session) : null;

@@ -4,9 +4,9 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.schemas.SchemaLabels;
-import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.topics.InternalTopics;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.schemas.Framing;
@@ -69,7 +69,7 @@ final class RecordDecoder {
   }
 
   static RecordDecoder of(
-      String topic, RecordFormats formats, SchemaRegistry registry, UserSession session) {
+      String topic, RecordFormats formats, RegistryAccess registry, UserSession session) {
     RegistryClient client = registry.isConfigured() ? registry.client(session) : null;
     return new RecordDecoder(topic, formats, client, new WorkTimer(System::nanoTime));
   }

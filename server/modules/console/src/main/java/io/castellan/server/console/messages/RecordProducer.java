@@ -10,8 +10,8 @@ import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
-import io.castellan.server.console.schemas.SchemaRegistry;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -86,7 +86,7 @@ final class RecordProducer {
     }
   }
 
-  static String produce(UserSession session, SchemaRegistry registry, NewMessage input) {
+  static String produce(UserSession session, RegistryAccess registry, NewMessage input) {
     byte[] key = null;
     if (input.key() != null) {
       String subject = Objects.requireNonNullElse(input.keySubject(), input.topic() + "-key");

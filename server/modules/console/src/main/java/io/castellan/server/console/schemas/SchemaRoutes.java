@@ -9,7 +9,7 @@ public final class SchemaRoutes {
   private SchemaRoutes() {}
 
   /** Registers the routes of the Schemas section. */
-  public static void addTo(RouteTable routes, SchemaRegistry registry) {
+  public static void addTo(RouteTable routes, RegistryAccess registry) {
     routes
         .query(
             "/schemas",

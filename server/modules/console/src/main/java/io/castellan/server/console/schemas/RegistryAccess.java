@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** What the requests to one cluster's schema registry share. Thread-safe. */
-public final class SchemaRegistry {
+public final class RegistryAccess {
   /**
    * How long calls fail at once after a slow failure, so that a hung registry holds few workers.
    */
@@ -26,7 +26,7 @@ public final class SchemaRegistry {
 
   private record Outage(ConsoleException failure, long sinceNanos) {}
 
-  public SchemaRegistry(ClusterConnectionConfig cluster) {
+  public RegistryAccess(ClusterConnectionConfig cluster) {
     this.cluster = cluster;
   }
 
