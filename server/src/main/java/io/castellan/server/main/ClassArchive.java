@@ -31,7 +31,7 @@ public final class ClassArchive {
   private ClassArchive() {}
 
   /**
-   * Trains with ZooKeeper and a broker, then with a KRaft-style config, and then with an AMQP node.
+   * Trains with ZooKeeper and a broker, then with a KRaft node, and then with an AMQP node.
    *
    * @param arguments the directory, and optionally how often to repeat each request. Once loads the
    *     classes; method profiles need some thousand repetitions
@@ -57,16 +57,29 @@ public final class ClassArchive {
       Uuid topicId = new ClassArchiveKafkaWorkload(client).run(repetitions);
       new ClassArchiveGroupWorkload(client).run(topicId);
     }
-    Node.start(
-            KraftConfig.of(
-                Map.of(
-                    "process.roles", "broker,controller",
-                    "node.id", "1",
-                    "controller.quorum.voters", "1@127.0.0.1:" + zooKeeperPort,
-                    "controller.listener.names", "CONTROLLER",
-                    "listeners", "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:0",
-                    "log.dirs", dir.resolve("kraft").toString())))
-        .close();
+    Map<String, String> kraft =
+        Map.of(
+            "process.roles",
+            "broker,controller",
+            "node.id",
+            "1",
+            "controller.quorum.bootstrap.servers",
+            HOST + ":" + zooKeeperPort,
+            "controller.listener.names",
+            "CONTROLLER",
+            "listeners",
+            "PLAINTEXT://%s:%d,CONTROLLER://%s:%d".formatted(HOST, kafkaPort, HOST, zooKeeperPort),
+            "log.dirs",
+            dir.resolve("kraft").toString());
+    Node formatted = Node.start(KraftConfig.of(kraft));
+    try (formatted;
+        NettyTransport transport = NettyTransport.open("training", 1);
+        var client =
+            new BlockingKafkaClient(
+                transport, Codecs.interpreted(), new HostPort(HOST, kafkaPort), config)) {
+      var unused = new ClassArchiveKafkaWorkload(client).run(1);
+    }
+    Node.start(KraftConfig.of(kraft)).close(); // Only a restart reads the metadata log.
     ClassArchiveAmqpWorkload.run(dir.resolve("amqp").toAbsolutePath(), kafkaPort, repetitions);
   }
 
