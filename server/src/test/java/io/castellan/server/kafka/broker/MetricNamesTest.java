@@ -3,7 +3,14 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.FreePorts;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.server.kraft.FirstStart;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import java.io.IOException;
@@ -15,10 +22,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.management.JMException;
@@ -41,9 +50,11 @@ class MetricNamesTest {
   private final MBeanServer mbeans = ManagementFactory.getPlatformMBeanServer();
   private SingleBrokerTestCluster cluster;
   private MetricsTestWorkload workload;
+  private MetricsSnapshot kraftMetrics;
 
   @BeforeAll
   void startCluster(@TempDir Path dir) throws Exception {
+    kraftMetrics = readKraftMetrics(dir.resolve("kraft"));
     System.setProperty(PrometheusAddress.PORT_PROPERTY, "0");
     System.setProperty(PrometheusAddress.HOST_PROPERTY, "127.0.0.1");
     try {
@@ -53,6 +64,36 @@ class MetricNamesTest {
       System.clearProperty(PrometheusAddress.HOST_PROPERTY);
     }
     workload = new MetricsTestWorkload(cluster.bootstrap());
+  }
+
+  /** Runs before the other broker starts, because both register MBeans of the same names. */
+  private static MetricsSnapshot readKraftMetrics(Path logDir) throws Exception {
+    int port = FreePorts.free();
+    KraftConfig config =
+        KraftConfig.of(
+            Map.of(
+                "process.roles",
+                "broker,controller",
+                "node.id",
+                "1",
+                "controller.quorum.voters",
+                "1@127.0.0.1:" + port,
+                "controller.listener.names",
+                "CONTROLLER",
+                "listeners",
+                "PLAINTEXT://127.0.0.1:0,CONTROLLER://127.0.0.1:" + port,
+                "log.dirs",
+                logDir.toString()));
+    BiConsumer<Lane, Throwable> onFailure = (lane, cause) -> {};
+    try (KafkaBroker broker =
+        KafkaBroker.start(
+            Objects.requireNonNull(new FirstStart(config).prepare().broker()),
+            KraftNode.connector(onFailure),
+            Clock.SYSTEM,
+            onFailure,
+            () -> {})) {
+      return broker.metrics().read().join();
+    }
   }
 
   @AfterAll
@@ -108,7 +149,9 @@ class MetricNamesTest {
   void metricsDocumentationMatchesRegisteredMetrics() throws IOException {
     String page =
         MetricsDocumentationGenerator.render(
-            cluster.brokerMetrics().read().join(), cluster.zooKeeperMetrics().read().join());
+            cluster.brokerMetrics().read().join(),
+            kraftMetrics,
+            cluster.zooKeeperMetrics().read().join());
     if (Boolean.getBoolean(UPDATE)) {
       Files.writeString(PAGE, page);
     }

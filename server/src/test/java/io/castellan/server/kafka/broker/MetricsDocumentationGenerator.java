@@ -7,6 +7,7 @@ import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.prometheus.PrometheusNames;
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -19,7 +20,7 @@ import java.util.TreeSet;
 final class MetricsDocumentationGenerator {
   private MetricsDocumentationGenerator() {}
 
-  static String render(MetricsSnapshot broker, MetricsSnapshot zooKeeper) {
+  static String render(MetricsSnapshot broker, MetricsSnapshot kraft, MetricsSnapshot zooKeeper) {
     StringBuilder page =
         new StringBuilder(
             """
@@ -33,8 +34,23 @@ final class MetricsDocumentationGenerator {
             A JMX name is the MBean's `name`, or an attribute if it starts with `@`. Labels are further key properties of the MBean.
             Prometheus gets a histogram or timer as a gauge with a `quantile` label, and a counter with the suffix `_count`.
             """);
+    appendKafka(page, broker.families());
+    page.append("\n## KRaft mode\n\nA [KRaft](kraft.md) node has these in addition.\n");
+    Set<String> shared = new HashSet<>();
+    broker.families().forEach(family -> shared.add(key(family)));
+    appendKafka(
+        page, kraft.families().stream().filter(family -> !shared.contains(key(family))).toList());
+    appendZooKeeper(page, zooKeeper);
+    return page.toString();
+  }
+
+  private static String key(MetricsSnapshot.Family family) {
+    return family.descriptor().mbeanType() + " " + family.descriptor().name();
+  }
+
+  private static void appendKafka(StringBuilder page, List<MetricsSnapshot.Family> families) {
     Map<String, Set<String>> rowsByMBeanType = new TreeMap<>();
-    for (MetricsSnapshot.Family family : broker.families()) {
+    for (MetricsSnapshot.Family family : families) {
       // Skip the metrics that clients push as telemetry, because their names are not fixed.
       if (!family.name().startsWith("org_apache_kafka_")) {
         MBeanNamePrefix type = family.descriptor().mbeanType();
@@ -50,8 +66,6 @@ final class MetricsDocumentationGenerator {
           page.append("| JMX | Prometheus | Type | Labels | Meaning |\n|---|---|---|---|---|\n");
           rows.forEach(page::append);
         });
-    appendZooKeeper(page, zooKeeper);
-    return page.toString();
   }
 
   private static String row(MetricsSnapshot.Family family) {
