@@ -228,9 +228,11 @@ stop_daemons() {
   done
 }
 
-# lacks_quorum LOG: whether the log shows that the server's ZooKeeper is still in the leader election of its latest start.
+# lacks_quorum LOG: whether the log shows that the server, since its latest start, still waits for a ZooKeeper leader or for its controllers.
 lacks_quorum() {
-  [[ $(tail -n 1000 "$1" 2>/dev/null | grep -E 'Starting Castellan|Starting leader election|Leader election finished|has shut down' | tail -n 1) == *'Starting leader election'* ]]
+  local waits='Starting leader election|Asking the controllers|Waiting for the controller quorum'
+  local ends='Starting Castellan|Leader election finished|Found the cluster|Registered with the controller|has shut down'
+  [[ $(tail -n 1000 "$1" 2>/dev/null | grep -E "$waits|$ends" | tail -n 1) =~ $waits ]]
 }
 
 # is_catching_up LOG: whether the log shows that the broker is not back in its ISRs yet.
@@ -238,7 +240,7 @@ is_catching_up() {
   [[ $(tail -n 1000 "$1" 2>/dev/null | grep -E 'Starting Castellan|The broker is (catching up|in sync)' | tail -n 1) == *'catching up'* ]]
 }
 
-# await_start PID READY_FILE LOG SECONDS: like wait_until_ready, but returns 3 if the server keeps waiting for a ZooKeeper quorum.
+# await_start PID READY_FILE LOG SECONDS: like wait_until_ready, but returns 3 if the server keeps waiting for a quorum.
 # The first member of an ensemble does so until the next one starts, which may well be the caller's next command.
 await_start() {
   local second status without_quorum=0

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs clusters with KRaft-style configs against Apache Kafka's clients. */
+/** Runs clusters whose controllers are the embedded ensemble against Apache Kafka's clients. */
 @Timeout(180)
 class KraftClusterTest {
   private static final String CLUSTER_ID = "MkU3OEVBNTcwNTJENDM2Qk";

@@ -3,6 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Channel;
@@ -10,6 +11,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
@@ -83,6 +85,26 @@ class LocalClusterScriptTest {
         servers.await(() -> isInSync(admin));
       }
       producers.stopAndVerify();
+      servers.terminateAndVerify();
+    }
+  }
+
+  @Test
+  void kraftClusterFoundsItsQuorumAndServesClients(@TempDir Path directory) throws Exception {
+    assumeTrue(CompatibilityMatrix.isFull());
+    int offset = PortAllocator.offset(BROKER, 9093, 9094, 9192, 9193, 9194);
+    BinScriptsFixture installation = BinScriptsFixture.create(directory);
+    try (ScriptProcess servers =
+        new ScriptProcess(installation, directory, "cluster", offset, "--kraft")) {
+      String controller = servers.awaitOutput("--bootstrap-controller (\\S+) describe");
+      String bootstrap = servers.awaitOutput("--bootstrap-server (\\S+) --create");
+      try (Admin admin = Admin.create(Map.of("bootstrap.controllers", controller))) {
+        assertEquals(3, admin.describeMetadataQuorum().quorumInfo().get().voters().size());
+      }
+      try (Admin admin = Admin.create(Map.of("bootstrap.servers", bootstrap))) {
+        admin.createTopics(List.of(new NewTopic("t", 3, (short) 3))).all().get();
+      }
+      produceAndVerify(bootstrap);
       servers.terminateAndVerify();
     }
   }

@@ -35,6 +35,9 @@ public final class ConfigCheckCommand {
     if (config.broker() != null) {
       ConfigChecker.checkBrokerId(config.broker());
     }
+    if (config.kraft() != null) {
+      ConfigChecker.checkMetadataLog(config.kraft());
+    }
     warnings.addAll(OpenListeners.warnings(config));
     warnings.forEach(warning -> lines.add("Warning: " + warning));
     lines.add(

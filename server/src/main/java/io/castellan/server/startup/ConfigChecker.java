@@ -5,6 +5,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.Endpoint;
+import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.config.ListenerSettings;
 import io.castellan.server.config.SchemaRegistryConfig;
@@ -16,9 +17,14 @@ import io.castellan.server.config.ZooQuorumSasl;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftMetaProperties;
+import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.kafka.network.KafkaResourceLimits;
+import io.castellan.server.kafka.raft.SnapshotFile;
 import io.castellan.server.kafka.security.runtime.ListenerAuthCheck;
+import io.castellan.server.kraft.FirstStart;
+import io.castellan.server.storage.StorageException;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZkSaslAuthenticator;
 import io.castellan.server.zk.pipeline.QuorumSecurityInitializer;
@@ -29,6 +35,7 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -47,7 +54,7 @@ final class ConfigChecker {
   static List<String> check(ServerConfig config) {
     try {
       return checkServers(config);
-    } catch (IOException e) {
+    } catch (IOException | StorageException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }
   }
@@ -91,6 +98,9 @@ final class ConfigChecker {
 
   private static void checkKraft(KraftConfig config) throws IOException {
     requireDirectory("metadata.log.dir or log.dirs", config.node().metadataDir(), true);
+    if (config.raft() != null) {
+      var unused = new FirstStart(config); // Finds the first voters, which may fail.
+    }
     checkListeners(
         config.settings(),
         config.node().listeners().asListenerSettings(),
@@ -145,10 +155,20 @@ final class ConfigChecker {
     try {
       checkListeners(config.settings(), config.listeners(), true);
     } catch (ConfigException e) {
-      if (!config.settings().isSet("password.encoder.secret")) {
+      KraftSettings kraft = config.kraft();
+      boolean mayHavePasswords =
+          kraft == null
+              ? config.settings().isSet("password.encoder.secret")
+              : Files.exists(
+                  kraft.metadataDir().resolve(SnapshotFile.DIRECTORY).resolve("quorum-state"));
+      if (!mayHavePasswords) {
         throw e;
       }
-      warnings.add(e.getMessage() + ". The dynamic config in ZooKeeper may correct this");
+      warnings.add(
+          e.getMessage()
+              + ". The dynamic config in "
+              + (kraft == null ? "ZooKeeper" : "the metadata log")
+              + " may correct this");
     }
   }
 
@@ -172,6 +192,18 @@ final class ConfigChecker {
         throw new ConfigException(
             "broker.id is %d, but %s belongs to broker %s. Set broker.id=%s, or use an empty log.dirs"
                 .formatted(id, dir, stored, stored));
+      }
+    }
+  }
+
+  /** Checks that a KRaft node can read its metadata log. A start does this itself. */
+  static void checkMetadataLog(KraftConfig config) {
+    BrokerConfig raft = config.raft();
+    if (raft != null && config.directories().isRaft()) {
+      try {
+        KraftNode.check(Objects.requireNonNull(raft.kraft()));
+      } catch (StorageException | BrokerClusterJoinException e) {
+        throw new ConfigException(String.valueOf(e.getMessage()));
       }
     }
   }

@@ -59,7 +59,6 @@ class StorageToolTest {
             controller.quorum.bootstrap.servers=localhost:9093
             listeners=PLAINTEXT://:9092,CONTROLLER://:9093
             controller.listener.names=CONTROLLER
-            castellan.initial.quorum.type=raft
             log.dirs=%s,%s
             """
                 .formatted(first, second));

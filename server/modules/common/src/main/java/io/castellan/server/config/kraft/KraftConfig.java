@@ -51,7 +51,6 @@ public record KraftConfig(
   /** The key that prepares empty directories for the embedded ensemble. */
   public static final String QUORUM_TYPE = "castellan.initial.quorum.type";
 
-  private static final boolean NEW_CLUSTERS_USE_RAFT = true;
   private static final String CLUSTER_ID_VARIABLE = "CLUSTER_ID";
   private static final String ANONYMOUS = "User:ANONYMOUS";
 
@@ -109,8 +108,7 @@ public record KraftConfig(
     if (directories.isRaft() || directories.isEnsemble()) {
       return directories.isRaft();
     }
-    String type = settings.getString(QUORUM_TYPE);
-    return type == null ? NEW_CLUSTERS_USE_RAFT : type.equals("raft");
+    return settings.getText(QUORUM_TYPE).equals("raft");
   }
 
   /** Returns this config as it is after the directories have been formatted. */

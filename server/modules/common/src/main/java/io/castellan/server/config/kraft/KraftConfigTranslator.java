@@ -214,7 +214,10 @@ final class KraftConfigTranslator {
     }
     List<String> zooKeeperKeys =
         settings.originals().keySet().stream()
-            .filter(KraftConfigTranslator::isZooKeeperKey)
+            .filter(
+                key ->
+                    isZooKeeperKey(key)
+                        || (broker.kraft() != null && key.startsWith("password.encoder.")))
             .toList();
     if (!zooKeeperKeys.isEmpty()) {
       withoutEffect.put(KeyEffect.ZOOKEEPER_MODE, zooKeeperKeys);

@@ -86,10 +86,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
       resources.add(DirectoryLock.acquire(settings.metadataDir(), ".lock"));
     }
     MetadataImage local = MetadataLoader.check(settings);
-    List<MetadataRecord> bootstrap =
-        settings.isController() && !local.isInitialized()
-            ? BootstrapRecords.read(settings.metadataDir()).records()
-            : List.of();
+    List<MetadataRecord> bootstrap = bootstrap(settings, local);
 
     Scope state = resources.add(StateBudget.PROCESS.scope());
     Codecs codecs = Codecs.interpreted();
@@ -156,6 +153,17 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
       resources.close();
       throw e;
     }
+  }
+
+  /** Reads the node's metadata files as a start does, and fails as it would. Writes nothing. */
+  public static void check(KraftSettings settings) {
+    var unused = bootstrap(settings, MetadataLoader.check(settings));
+  }
+
+  private static List<MetadataRecord> bootstrap(KraftSettings settings, MetadataImage local) {
+    return settings.isController() && !local.isInitialized()
+        ? BootstrapRecords.read(settings.metadataDir()).records()
+        : List.of();
   }
 
   /** Returns the connector that starts the node of a broker, and stops it after the broker. */
