@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.config.kraft.KraftConfig;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -22,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The schema registry on the nodes of a cluster with {@code process.roles}. */
+/** The schema registry on the nodes of a KRaft cluster. */
 @Tag("slow")
 class RegistryClusterTest {
   @TempDir Path directory;
@@ -35,7 +36,13 @@ class RegistryClusterTest {
     ExecutorService writers = Executors.newCachedThreadPool();
     try (KraftTestCluster cluster = new KraftTestCluster(directory, 0)) {
       Map<String, String> fast =
-          Map.of("broker.session.timeout.ms", "3000", "broker.heartbeat.interval.ms", "300");
+          Map.of(
+              KraftConfig.QUORUM_TYPE,
+              "raft",
+              "broker.session.timeout.ms",
+              "3000",
+              "broker.heartbeat.interval.ms",
+              "300");
       cluster.define(0, "controller", fast);
       for (int id = 1; id <= 3; id++) {
         int port = FreePorts.free();
@@ -53,10 +60,8 @@ class RegistryClusterTest {
       }
       // The node that creates the topic leads it.
       assertEquals(1, node(1).id("first", "First"));
-      for (int id = 2; id <= 3; id++) {
-        RegistryClient other = node(id);
-        await("the topic's metadata", () -> other.get("/subjects").contains("first"));
-      }
+      assertHas(node(2), 1, "First");
+      assertHas(node(3), 1, "First");
       awaitAll(writers, () -> write(1, 2, "A"), () -> write(2, 3, "B"), () -> write(3, 1, "C"));
       assertEquals(61, names.keySet().stream().mapToInt(id -> id).max().orElseThrow());
 

@@ -107,6 +107,7 @@ class RegistryNodeTest {
 
   @Test
   void servesGoodRequestsAndRefusesBadOnes() throws Exception {
+    long usedBefore = StateBudget.PROCESS.used(StateKind.SCHEMAS);
     try (Node node = start()) {
       assertTrue(node.startupSummary().contains("The schema registry is at " + registry.url()));
       assertEquals("[]", registry.get("/subjects"));
@@ -137,9 +138,9 @@ class RegistryNodeTest {
           PrometheusExposition.scrape(List.of(Objects.requireNonNull(node.broker()).metrics()))
               .text();
       assertTrue(metrics.contains("castellan_schema_registry_subjects 3"), metrics);
-      assertTrue(StateBudget.PROCESS.used(StateKind.SCHEMAS) > doc.length());
+      assertTrue(StateBudget.PROCESS.used(StateKind.SCHEMAS) > usedBefore + doc.length());
     }
-    assertEquals(0, StateBudget.PROCESS.used(StateKind.SCHEMAS));
+    assertEquals(usedBefore, StateBudget.PROCESS.used(StateKind.SCHEMAS));
   }
 
   @Test

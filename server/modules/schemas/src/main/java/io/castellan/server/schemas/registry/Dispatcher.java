@@ -19,20 +19,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs requests. A few threads serve whatever the state can answer. Writes, and reads that cannot
- * be answered while the topic is unavailable, wait for one more thread, so they delay no others.
- * Thread-safe.
+ * Runs requests. Each kind of slow work has threads of its own, so that it delays no lookup by id:
+ * checking a password, parsing schemas, and waiting for the topic. Thread-safe.
  */
 final class Dispatcher implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Dispatcher.class);
 
   /** Few, because parsing a large schema takes many times its size. */
-  private static final int THREADS = 4;
+  private static final int THREADS = 2;
 
   private static final int MAX_WAITING = 4096;
-
-  /** Below the 15 seconds after which Confluent's Python client gives up. */
-  private static final long TIMEOUT_MS = 10_000;
 
   /**
    * A request.
@@ -56,6 +52,10 @@ final class Dispatcher implements AutoCloseable {
   private final Api api = new Api();
   private final BoundedWorkerPool readers =
       new BoundedWorkerPool("schema-registry", THREADS, MAX_WAITING);
+  private final BoundedWorkerPool checkers =
+      new BoundedWorkerPool("schema-registry-login", THREADS, MAX_WAITING);
+  private final BoundedWorkerPool parsers =
+      new BoundedWorkerPool("schema-registry-parse", THREADS, MAX_WAITING);
   private final BoundedWorkerPool writer =
       new BoundedWorkerPool("schema-registry-log", 1, MAX_WAITING);
   private final AtomicBoolean refreshing = new AtomicBoolean();
@@ -83,25 +83,36 @@ final class Dispatcher implements AutoCloseable {
 
   CompletableFuture<Reply> submit(Call call) {
     CompletableFuture<Reply> reply = new CompletableFuture<>();
-    long deadlineMs = clock.monotonicMs() + TIMEOUT_MS;
-    execute(
-        readers,
-        call,
-        reply,
-        () -> {
-          Caller caller = logins.authenticate(call.authorization, call.certificate, call.client);
-          Reply quick = tryServe(call, caller);
-          if (quick != null) {
-            reply.complete(quick);
-          } else {
-            execute(
-                writer,
-                call,
-                reply,
-                () -> reply.complete(store.run(state -> decide(state, call, caller), deadlineMs)));
-          }
-        });
+    long arrivalMs = clock.monotonicMs();
+    BoundedWorkerPool pool =
+        call.method.equals("POST") || call.target.contains("format=") ? parsers : readers;
+    Caller known = logins.tryIdentify(call.authorization, call.certificate, call.client);
+    if (known != null) {
+      execute(pool, call, reply, () -> serve(call, known, arrivalMs, reply));
+    } else {
+      execute(
+          checkers,
+          call,
+          reply,
+          () -> {
+            Caller caller = logins.logIn(call.authorization, call.client);
+            execute(pool, call, reply, () -> serve(call, caller, arrivalMs, reply));
+          });
+    }
     return reply;
+  }
+
+  private void serve(Call call, Caller caller, long arrivalMs, CompletableFuture<Reply> reply) {
+    Reply quick = tryServe(call, caller);
+    if (quick != null) {
+      reply.complete(quick);
+    } else {
+      execute(
+          writer,
+          call,
+          reply,
+          () -> reply.complete(store.run(state -> decide(state, call, caller), arrivalMs)));
+    }
   }
 
   /** Returns null if the request needs the topic. */
@@ -117,7 +128,7 @@ final class Dispatcher implements AutoCloseable {
           ? change.result()
           : null;
     } catch (RegistryException refusal) {
-      if (current || !mayBeOutdated(refusal)) {
+      if (current ? !store.mayLackTopic(refusal) : !mayBeOutdated(refusal)) {
         throw refusal;
       }
       return null;
@@ -170,7 +181,9 @@ final class Dispatcher implements AutoCloseable {
 
   @Override
   public void close() {
+    checkers.close();
     readers.close();
+    parsers.close();
     writer.close();
   }
 }

@@ -60,14 +60,30 @@ final class Logins {
   }
 
   /**
-   * Identifies a client. May block.
+   * Identifies a client, or returns null if that takes {@link #logIn}. Does not block.
    *
    * @param authorization the header, or empty
-   * @throws RegistryException if the credentials are missing or wrong
    */
-  Caller authenticate(
+  @Nullable Caller tryIdentify(
       String authorization, @Nullable X500Principal certificate, InetAddress client) {
-    Principal principal = principal(authorization, certificate, client);
+    if (!config.loginListeners().isEmpty() && !authorization.isBlank()) {
+      String key = digest(authorization);
+      synchronized (cache) {
+        Login cached = cache.get(key);
+        return cached == null || clock.monotonicMs() >= cached.expiresMs
+            ? null
+            : caller(cached.principal, client);
+      }
+    }
+    String name =
+        certificate == null ? null : certificateNames.principalName(certificate.getName());
+    if (name != null) {
+      return caller(new Principal(Principal.USER, name), client);
+    }
+    return config.allowsAnonymous() ? caller(Principal.ANONYMOUS, client) : null;
+  }
+
+  private Caller caller(Principal principal, InetAddress client) {
     return new Caller() {
       @Override
       public String name() {
@@ -81,34 +97,20 @@ final class Logins {
     };
   }
 
-  private Principal principal(
-      String authorization, @Nullable X500Principal certificate, InetAddress client) {
-    boolean hasLogin = !config.loginListeners().isEmpty();
-    if (hasLogin && !authorization.isBlank()) {
-      return logIn(authorization.strip(), client);
+  /**
+   * Checks a password or a token. May block.
+   *
+   * @throws RegistryException if the credentials are missing or wrong
+   */
+  Caller logIn(String authorization, InetAddress client) {
+    if (config.loginListeners().isEmpty() || authorization.isBlank()) {
+      throw new RegistryException(
+          RegistryException.UNAUTHENTICATED,
+          config.loginListeners().isEmpty()
+              ? "Unauthorized. Present a client certificate"
+              : "Unauthorized. Log in as a Kafka user, with basic or bearer authentication");
     }
-    String name =
-        certificate == null ? null : certificateNames.principalName(certificate.getName());
-    if (name != null) {
-      return new Principal(Principal.USER, name);
-    } else if (config.allowsAnonymous()) {
-      return Principal.ANONYMOUS;
-    }
-    throw new RegistryException(
-        RegistryException.UNAUTHENTICATED,
-        !hasLogin
-            ? "Unauthorized. Present a client certificate"
-            : "Unauthorized. Log in as a Kafka user, with basic or bearer authentication");
-  }
-
-  private Principal logIn(String authorization, InetAddress client) {
     String key = digest(authorization);
-    synchronized (cache) {
-      Login cached = cache.get(key);
-      if (cached != null && clock.monotonicMs() < cached.expiresMs) {
-        return cached.principal;
-      }
-    }
     List<SaslServerMechanism> mechanisms =
         config.loginListeners().stream()
             .flatMap(listener -> broker.mechanisms(listener).stream())
@@ -122,7 +124,7 @@ final class Logins {
             cache.remove(cache.keySet().iterator().next());
           }
         }
-        return login.principal;
+        return caller(login.principal, client);
       }
     }
     log.warn(
@@ -133,7 +135,7 @@ final class Logins {
   }
 
   private @Nullable Login tryMechanism(SaslServerMechanism mechanism, String authorization) {
-    String[] parts = authorization.split(" +", 2);
+    String[] parts = authorization.strip().split(" +", 2);
     boolean bearer = parts[0].equalsIgnoreCase("Bearer") && mechanism.name().equals("OAUTHBEARER");
     ScramHash hash = ScramHash.forMechanismName(mechanism.name());
     boolean basic =

@@ -1,5 +1,6 @@
 package io.castellan.server.schemas.registry.api;
 
+import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.SchemaType;
 import io.castellan.server.schemas.registry.core.Change;
 import io.castellan.server.schemas.registry.core.Json;
@@ -86,7 +87,12 @@ public final class Api {
         if (route == null) {
           throw new RegistryException(RegistryException.BAD_METHOD, "HTTP 405 Method Not Allowed");
         }
-        return route.apply(request);
+        try {
+          return route.apply(request);
+        } catch (InvalidSchemaException e) {
+          throw new RegistryException(
+              RegistryException.INVALID_SCHEMA, "Invalid schema: " + e.getMessage());
+        }
       }
     }
     throw new RegistryException(RegistryException.NO_ROUTE, "HTTP 404 Not Found");

@@ -36,10 +36,6 @@ final class SettingRoutes {
   static Change<Reply> updateMode(Request request) {
     String scope = toSet(request);
     String mode = request.body().path("mode").asText();
-    if (mode.equalsIgnoreCase(Modes.IMPORT)) {
-      // An import chooses ids, which all subjects share.
-      request.require(Operation.ALTER_CONFIGS, "");
-    }
     return new Modes(request.state)
         .update(scope, mode, request.flag("force"))
         .map(SettingRoutes::reply);

@@ -5,6 +5,7 @@ import io.castellan.server.schemas.registry.api.Caller.Operation;
 import io.castellan.server.schemas.registry.core.Change;
 import io.castellan.server.schemas.registry.core.Deletions;
 import io.castellan.server.schemas.registry.core.Json;
+import io.castellan.server.schemas.registry.core.Modes;
 import io.castellan.server.schemas.registry.core.Proposal;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.schemas.registry.core.Version;
@@ -36,6 +37,7 @@ final class SubjectRoutes {
     Stream<Integer> ids =
         request.state.referrers(version(request)).stream()
             .filter(request::selects)
+            .filter(request::mayRead)
             .map(Version::id);
     return Reply.list(request.page(ids.distinct().sorted()), Json::of);
   }
@@ -65,19 +67,23 @@ final class SubjectRoutes {
   }
 
   static Change<Reply> register(Request request) {
-    Proposal proposal = proposal(request, request.subject(1, Operation.WRITE));
-    return proposal
-        .register()
-        .map(
-            version ->
-                // A client caches a schema that it gets here in place of the one that it has sent.
-                Reply.of(
-                    proposal.differsFrom(version)
-                        ? Views.version(request, version)
-                        : Json.object()
-                            .put("id", version.id())
-                            .put("version", version.number())
-                            .put("guid", version.guid().toString())));
+    String subject = request.subject(1, Operation.WRITE);
+    Proposal proposal = proposal(request, subject);
+    Change<Version> change = proposal.register();
+    if (change.grows() && new Modes(request.state).effective(subject).equals(Modes.IMPORT)) {
+      // An import chooses ids, which all subjects share.
+      request.require(Operation.ALTER_CONFIGS, "");
+    }
+    return change.map(
+        version ->
+            // A client caches a schema that it gets here in place of the one that it has sent.
+            Reply.of(
+                proposal.differsFrom(version)
+                    ? Views.version(request, version)
+                    : Json.object()
+                        .put("id", version.id())
+                        .put("version", version.number())
+                        .put("guid", version.guid().toString())));
   }
 
   static Reply compatibility(Request request) {

@@ -3,6 +3,7 @@ package io.castellan.server.schemas.registry.core;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -57,6 +58,23 @@ public final class Json {
       throw new IllegalArgumentException(
           e instanceof JsonProcessingException json ? json.getOriginalMessage() : e.getMessage(),
           e);
+    }
+  }
+
+  /** Returns the field {@code id} of an object that may be too large or broken later on, or 0. */
+  static int findId(byte[] bytes) {
+    try (JsonParser parser = new JsonFactory().createParser(bytes)) {
+      parser.nextToken();
+      for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+        parser.nextToken();
+        if (name.equals("id")) {
+          return parser.getValueAsInt();
+        }
+        parser.skipChildren();
+      }
+      return 0;
+    } catch (IOException e) {
+      return 0;
     }
   }
 

@@ -43,7 +43,7 @@ public record Parser(RegistryState state) {
         printed =
             new Schema.Printed(
                 Schema.fingerprint(parsed.canonical()), Schema.fingerprint(parsed.normalized()));
-      } catch (RegistryException unparsable) {
+      } catch (RegistryException | InvalidSchemaException unparsable) {
         UUID asStored = Schema.fingerprint(version.schema().text);
         printed = new Schema.Printed(asStored, asStored);
       }

@@ -110,6 +110,7 @@ public final class RegistryState {
       if (key != null) {
         // After compaction the earlier value is gone, and every node must have the same state.
         remove(key);
+        maxId = Math.max(maxId, value == null ? 0 : Json.findId(value));
         unreadable.add(key);
         bytes += ENTRY_BYTES + size(key.subject());
       }
@@ -128,7 +129,6 @@ public final class RegistryState {
   }
 
   private @Nullable String put(Key key, ObjectNode value, boolean foreign) {
-    // Even a record that is otherwise unreadable keeps its id.
     maxId = Math.max(maxId, value.path("id").asInt());
     switch (key.type()) {
       case SCHEMA -> {
@@ -228,6 +228,15 @@ public final class RegistryState {
               + ", and does not overwrite it. Correct it, or remove it with a tombstone");
     }
     byte[] encoded = value == null ? null : Json.bytes(value);
+    try {
+      // With what it inherits, a value can exceed a limit that its request has met.
+      if (encoded != null) {
+        Json.parse(encoded);
+      }
+    } catch (IllegalArgumentException e) {
+      throw new RegistryException(
+          RegistryException.TOO_LARGE, "The record would be too large: " + e.getMessage());
+    }
     List<Entry> records = new ArrayList<>();
     for (String spelling : spellings.getOrDefault(key, Set.of())) {
       records.add(new Entry(spelling.getBytes(UTF_8), encoded));

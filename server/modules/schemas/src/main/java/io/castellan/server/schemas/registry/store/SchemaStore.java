@@ -31,6 +31,12 @@ public final class SchemaStore implements AutoCloseable {
   /** A failover takes a while, so only a longer failure is logged. */
   private static final long WARNING_MS = 20_000;
 
+  /** Below the 15 seconds after which Confluent's Python client gives up. */
+  private static final long TIMEOUT_MS = 10_000;
+
+  /** How long this broker's metadata may lack a topic that another node has just written to. */
+  private static final long METADATA_LAG_MS = 1_000;
+
   private static final int MAX_BACKOFF_MS = 100;
 
   private final SchemasTopic topic;
@@ -107,9 +113,10 @@ public final class SchemaStore implements AutoCloseable {
    * Decides on the current state, and commits the decision. Blocks until this node's state has it.
    *
    * @param decide may be called several times
-   * @throws RegistryException from the decision, or if the topic is not usable by the deadline
+   * @throws RegistryException from the decision, or if the topic is not usable in time
    */
-  public <T> T run(Function<RegistryState, Change<T>> decide, long deadlineMs) {
+  public <T> T run(Function<RegistryState, Change<T>> decide, long arrivalMs) {
+    long deadlineMs = arrivalMs + TIMEOUT_MS;
     byte[] writeId = UUID.randomUUID().toString().getBytes(UTF_8);
     follower.await(writeId);
     Change<T> sent = null;
@@ -123,7 +130,7 @@ public final class SchemaStore implements AutoCloseable {
         } else if (sent != null && clock.monotonicMs() >= deadlineMs) {
           break;
         }
-        Change<T> change = decide.apply(snapshot.state());
+        Change<T> change = decide(decide, snapshot.state(), arrivalMs);
         if (change.records().isEmpty()) {
           return change.result();
         } else if (!snapshot.exists()) {
@@ -151,6 +158,28 @@ public final class SchemaStore implements AutoCloseable {
         "The registry cannot use topic %s: %s%s"
             .formatted(
                 topic.name, reason, sent == null ? "" : ". The change may still take effect"));
+  }
+
+  private <T> Change<T> decide(
+      Function<RegistryState, Change<T>> decide, RegistryState state, long arrivalMs)
+      throws IOException {
+    try {
+      return decide.apply(state);
+    } catch (RegistryException refusal) {
+      if (mayLackTopic(refusal) && clock.monotonicMs() < arrivalMs + METADATA_LAG_MS) {
+        throw new IOException("it does not exist", refusal);
+      }
+      throw refusal;
+    }
+  }
+
+  /**
+   * Returns whether an id may be unknown only because this broker has yet to learn of the topic.
+   */
+  public boolean mayLackTopic(RegistryException refusal) {
+    Follower.Snapshot snapshot = follower.snapshot();
+    return refusal.code() == RegistryException.NO_SCHEMA
+        && (snapshot == null || !snapshot.exists());
   }
 
   private void checkWritable(Change<?> change, boolean askedBrokers) throws IOException {

@@ -276,13 +276,13 @@ final class SchemasTopic implements AutoCloseable {
    */
   @Nullable String memberOf(String group) throws IOException {
     List<LogCluster.Placement> partitions = cluster().partitions(OFFSETS_TOPIC);
-    // FindCoordinator would create the offsets topic. Without a coordinator there are no members.
-    int coordinator =
-        partitions.isEmpty()
-            ? -1
-            : partitions.get(Math.abs(group.hashCode() % partitions.size())).leader();
+    if (partitions.isEmpty()) {
+      return null; // FindCoordinator would create the offsets topic.
+    }
+    int coordinator = partitions.get(Math.abs(group.hashCode() % partitions.size())).leader();
     if (coordinator < 0) {
-      return null;
+      throw new IOException(
+          "group " + group + ", which shows other registries, has no coordinator");
     }
     var call =
         KafkaCall.of(

@@ -329,7 +329,8 @@ class RegistryApiTest {
             "DELETE /config")) {
       expect("error 40301", line);
     }
-    expect("error 40301", "PUT /mode/cart-value", "{'mode':'IMPORT'}");
+    expect("{'mode':'IMPORT'}", "PUT /mode/cart-value", "{'mode':'IMPORT'}");
+    registers("error 40301", "cart-value", with(STRING, "'id':2147483647"));
     expect("{'alias':'pay-value'}", "PUT /config/cart-value", "{'alias':'pay-value'}");
     expect("error 40301", "GET /subjects/cart-value/versions/1");
   }

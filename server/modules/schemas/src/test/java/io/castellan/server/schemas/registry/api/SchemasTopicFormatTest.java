@@ -92,6 +92,16 @@ class SchemasTopicFormatTest {
   }
 
   @Test
+  void recordTooLargeToReadIsNotWrittenAndKeepsItsId() {
+    String many = "{'a':[" + "1,".repeat(60_000) + "1]}";
+    assertEquals("1", registry.register("t", request("'int'", ",'ruleSet':" + many)));
+    assertEquals("error 42209", registry.register("t", request("'long'", ",'metadata':" + many)));
+
+    registry.foreign(KEY, "{'metadata':" + many + ",'ruleSet':" + many + ",'id':7}");
+    assertEquals("8", registry.register("u", LONG));
+  }
+
+  @Test
   void schemaOfAnUnknownTypeIsServed() {
     registry.foreign(KEY, "{'id':7,'schemaType':'XML','schema':'<a/>'}");
     assertEquals("XML", registry.field("/schemaType", "GET /schemas/ids/7", ""));

@@ -29,7 +29,7 @@ class SchemaStoreTest {
       new SchemaStore("_schemas", "group", leader::cluster, budget, clock);
 
   private <T> T run(SchemaStore store, Function<RegistryState, Change<T>> decide) {
-    return store.run(decide, Long.MAX_VALUE);
+    return store.run(decide, clock.monotonicMs());
   }
 
   private int register(SchemaStore store, String name) {
