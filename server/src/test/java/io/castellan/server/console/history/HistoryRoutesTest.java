@@ -30,6 +30,7 @@ import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -121,22 +122,30 @@ class HistoryRoutesTest {
   }
 
   @Test
+  @Tag("slow")
   void consumeRateAndBytesOutAddUpToWhatAGroupCommitted() throws Exception {
-    long size = Files.size(directory.resolve("kafka/payroll-0/00000000000000000000.log"));
-    try (Admin admin = node.admin()) {
-      for (long offset : List.of(0L, 100L)) {
+    try (Admin admin = node.admin();
+        var producer =
+            new KafkaProducer<>(
+                node.clientConfig(), new StringSerializer(), new StringSerializer())) {
+      // With one record, its estimated size does not depend on when the samples are taken.
+      admin.createTopics(List.of(new NewTopic("read", 1, (short) 1))).all().get();
+      producer.send(new ProducerRecord<>("read", "value")).get();
+      for (long offset : List.of(0L, 1L)) {
         admin
             .alterConsumerGroupOffsets(
-                "reader", Map.of(new TopicPartition("payroll", 0), new OffsetAndMetadata(offset)))
+                "reader", Map.of(new TopicPartition("read", 0), new OffsetAndMetadata(offset)))
             .all()
             .get();
         WebConsoleTestClient.await(
-            () -> latest(superUser, "lag?group=reader").equals(Map.of("Total", 100.0 - offset)));
+            () -> latest(superUser, "lag?group=reader").equals(Map.of("Total", 1.0 - offset)));
       }
 
-      assertEquals(100, integral("records_out?group=reader"), 0.1);
-      assertEquals((double) size, integral("bytes_out?topic=payroll"), size / 10.0);
-      assertTrue(superUser.api("/groups/reader").get("consumeRate").isNumber());
+      long size = Files.size(directory.resolve("kafka/read-0/00000000000000000000.log"));
+      assertEquals(1, integral("records_out?group=reader"), 0.01);
+      assertEquals((double) size, integral("bytes_out?topic=read"), 1);
+      WebConsoleTestClient.await(
+          () -> superUser.api("/groups/reader").get("consumeRate").isNumber());
       assertFalse(latest(node.clientOf("alice"), "records_out").containsKey("reader"));
 
       admin.deleteConsumerGroups(List.of("reader")).all().get();
