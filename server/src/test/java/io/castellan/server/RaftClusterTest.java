@@ -2,6 +2,7 @@ package io.castellan.server;
 
 import static io.castellan.server.KraftTestCluster.COMBINED;
 import static io.castellan.server.amqp.AmqpTestCluster.await;
+import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -27,6 +28,7 @@ import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -107,16 +109,13 @@ class RaftClusterTest {
       cluster.start(1);
 
       try (Admin admin = cluster.admin()) {
-        var topic = admin.describeTopics(List.of("orders")).allTopicNames().get().get("orders");
+        TopicDescription topic = describe(admin);
         assertEquals(id, topic.topicId());
         assertEquals(3, topic.partitions().size());
         assertEquals(
             "777777777",
-            admin
-                .describeConfigs(List.of(ORDERS_CONFIG))
-                .all()
-                .get()
-                .get(ORDERS_CONFIG)
+            requireNonNull(
+                    admin.describeConfigs(List.of(ORDERS_CONFIG)).all().get().get(ORDERS_CONFIG))
                 .get("retention.ms")
                 .value());
       }
@@ -221,14 +220,47 @@ class RaftClusterTest {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void aBrokerWithoutTheDirectoryOfAReplicaDoesNotLeadItWithAnEmptyLog() throws Exception {
+    try (KraftTestCluster cluster = new KraftTestCluster(directory, 9)) {
+      Path spare = directory.resolve("spare");
+      cluster.define(9, "controller", raft());
+      Map<String, String> first =
+          cluster.define(1, "broker", raft("log.dirs", cluster.logDir(1) + "," + spare));
+      cluster.define(2, "broker", raft());
+      cluster.start(9, 1, 2);
+      try (Admin admin = cluster.admin()) {
+        admin
+            .createTopics(
+                List.of(
+                    new NewTopic("orders", Map.of(0, List.of(1, 2)))
+                        .configs(Map.of("min.insync.replicas", "2"))))
+            .all()
+            .get();
+      }
+      produce(cluster, 0, 10);
+      cluster.stop(2);
+      cluster.stop(1);
+
+      first.put("log.dirs", spare.toString());
+      assertFalse(Files.exists(spare.resolve("orders-0")));
+      cluster.start(1);
+      cluster.start(2);
+      try (Admin admin = cluster.admin()) {
+        await("the full ISR", () -> orders(admin).isr().size() == 2);
+      }
+      assertRecords(cluster, 10);
+    }
+  }
+
   private static TopicPartitionInfo orders(Admin admin) throws Exception {
-    return admin
-        .describeTopics(List.of("orders"))
-        .allTopicNames()
-        .get()
-        .get("orders")
-        .partitions()
-        .get(0);
+    return describe(admin).partitions().get(0);
+  }
+
+  private static TopicDescription describe(Admin admin) throws Exception {
+    return requireNonNull(
+        admin.describeTopics(List.of("orders")).allTopicNames().get().get("orders"));
   }
 
   private static List<String> names(Path directory) throws Exception {

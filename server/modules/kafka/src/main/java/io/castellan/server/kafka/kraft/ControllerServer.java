@@ -8,6 +8,8 @@ import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.message.Envelope;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.auth.Principal;
+import io.castellan.server.config.AuthorizerSettings;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.DelegationTokenSettings;
 import io.castellan.server.config.Endpoint;
@@ -37,6 +39,11 @@ import io.castellan.server.kafka.network.PrivateTopicGuard;
 import io.castellan.server.kafka.network.ProduceMemoryLimiter;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.raft.RaftClient;
+import io.castellan.server.kafka.security.KafkaAclEntry;
+import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafka.security.KafkaAclSnapshot;
+import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafka.security.runtime.AclAuthorizer;
 import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;
 import io.castellan.server.kafka.store.UnsupportedTopics;
@@ -49,6 +56,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /** The controller listeners, and the table of the APIs that they serve. */
@@ -70,9 +78,28 @@ final class ControllerServer implements AutoCloseable {
     AclAuthorizer acls =
         config.authorizer() == null ? null : new AclAuthorizer(config.authorizer());
     if (acls != null) {
-      acls.setAclSource(controller.acls()::snapshot);
+      KafkaAclSnapshot unknown = untilLoaded(requireNonNull(config.authorizer()));
+      acls.setAclSource(
+          () -> controller.image().offset() < 0 ? unknown : controller.acls().snapshot());
     }
     this.authorizer = acls == null ? Authorizer.ALLOW_ALL : acls;
+  }
+
+  /**
+   * Returns the ACLs of a controller that has no log yet, and so cannot know that the cluster has
+   * none. Only super users get in, and nodes that have no way to authenticate.
+   */
+  private static KafkaAclSnapshot untilLoaded(AuthorizerSettings authorizer) {
+    KafkaAclEntry anonymous =
+        new KafkaAclEntry(
+            Principal.ANONYMOUS.toString(),
+            "*",
+            KafkaAclOperation.ALL,
+            authorizer.allowsWithoutRules());
+    return KafkaAclSnapshot.of(
+        Map.of(
+            new ResourcePattern(ResourceType.CLUSTER, ResourceType.CLUSTER_NAME, false),
+            Set.of(anonymous)));
   }
 
   KafkaApiHandlerRegistry registry() {

@@ -457,6 +457,16 @@ public final class LogDirectories implements AutoCloseable {
     return cordoned;
   }
 
+  /**
+   * Notes replicas whose logs were in a directory that is gone, so that they do not lead while
+   * empty.
+   */
+  public void recordPossiblyLost(Collection<TopicPartition> partitions) {
+    if (!partitions.isEmpty()) {
+      MissingLogRecreationGuard.recordPossiblyLost(online().get(0), partitions);
+    }
+  }
+
   /** Returns true if a directory that was online at startup has failed. */
   public boolean hasFailedSinceStartup() {
     return offline.size() > offlineAtStartup.size();

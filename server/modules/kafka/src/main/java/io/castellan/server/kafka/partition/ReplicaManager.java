@@ -11,7 +11,9 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.storage.StorageException;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -98,6 +100,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
   private final Runnable requestLeaderAndIsr;
   private final ReplicationContext replicationContext;
   private final Map<TopicPartition, String> corruptLogs = new ConcurrentHashMap<>();
+  private final Set<TopicPartition> incompleteAtStartup = new HashSet<>();
   private final DeletedLogCheckpointTracker deletedLogs;
   private final AtomicBoolean reportScheduled = new AtomicBoolean();
   private final AtomicInteger stopsInFlight = new AtomicInteger();
@@ -164,7 +167,17 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       entry.owner().put(partition);
       partition.dataLossHandler().restore();
       checkForLostRecords(partition, entry.directory());
+      if (partition.dataLossHandler().isPending()) {
+        incompleteAtStartup.add(partition.topicPartition());
+      }
     }
+  }
+
+  /** Returns true if the partition has a log in which recovery found no damage and no loss. */
+  public boolean wasIntactAtStartup(TopicPartition topicPartition) {
+    return directories.directoryOf(topicPartition) != null
+        && !corruptLogs.containsKey(topicPartition)
+        && !incompleteAtStartup.contains(topicPartition);
   }
 
   /**
@@ -526,15 +539,21 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
           topicPartition,
           owner -> {
             StorageLane.HostedPartition hosted = owner.get(topicPartition);
-            if (hosted == null || directories.isOffline(hosted.directory())) {
+            LogDirectory directory = directories.directoryOf(topicPartition);
+            if (directory == null || directories.isOffline(directory)) {
               return;
             }
             Uuid topicId = assignedId.apply(topicPartition);
             try {
-              if (topicId != null && logManager.checkOrAssignTopicId(hosted, topicId)) {
+              if (topicId != null
+                  && (hosted == null || logManager.checkOrAssignTopicId(hosted, topicId))) {
                 return;
               }
-              Path stray = setAside(owner, hosted);
+              Path stray =
+                  hosted == null
+                      ? directory.renameUnopenedToStray(topicPartition)
+                      : setAside(owner, hosted);
+              corruptLogs.remove(topicPartition);
               directories.unassign(topicPartition);
               owner
                   .logger()
@@ -546,7 +565,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
                       "directory={}",
                       stray);
             } catch (StorageException e) {
-              logManager.onWriteFailure(hosted.directory(), e);
+              logManager.onWriteFailure(directory, e);
             }
           });
     }

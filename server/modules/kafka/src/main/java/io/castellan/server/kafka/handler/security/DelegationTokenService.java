@@ -54,8 +54,7 @@ public final class DelegationTokenService {
    * @param requiresController whether the request modifies tokens, which only the controller may do
    */
   ErrorCode checkAccess(RequestContext context, boolean requiresController) {
-    if (context.principal().equals(Principal.ANONYMOUS)
-        || context.authenticator().isTokenAuthenticated()) {
+    if (!mayUseTokenApis(context)) {
       return ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED;
     }
     if (hmacs == null) {
@@ -64,6 +63,12 @@ public final class DelegationTokenService {
     return requiresController && !metadataCache.isController()
         ? ErrorCode.NOT_CONTROLLER
         : ErrorCode.NONE;
+  }
+
+  /** Returns whether the client has authenticated, and not by a token. */
+  public static boolean mayUseTokenApis(RequestContext context) {
+    return !context.principal().equals(Principal.ANONYMOUS)
+        && !context.authenticator().isTokenAuthenticated();
   }
 
   /**

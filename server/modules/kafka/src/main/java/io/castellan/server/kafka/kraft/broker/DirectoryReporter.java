@@ -3,13 +3,16 @@ package io.castellan.server.kafka.kraft.broker;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AssignReplicasToDirs;
+import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
+import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.ReplicaDetails;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.lane.Lane;
@@ -23,6 +26,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -46,6 +50,12 @@ final class DirectoryReporter {
   private final LongSupplier brokerEpoch;
   private final Lane lane;
   private final Set<TopicPartition> failed = new HashSet<>();
+
+  /**
+   * The replicas that were reported lost, and are being fetched again while they count as eligible.
+   */
+  private final Set<TopicPartition> refetching = new HashSet<>();
+
   private final Set<TopicPartition> unchecked = new LinkedHashSet<>();
   private boolean busy;
 
@@ -96,9 +106,23 @@ final class DirectoryReporter {
       PartitionImage partition = topic == null ? null : topic.partition(id.partition());
       if (topic == null || partition == null || !partition.replicas().contains(settings.nodeId())) {
         failed.remove(id);
-      } else if (metadata.version().hasDirectories()) {
+        refetching.remove(id);
+      } else if (!metadata.version().hasDirectories()) {
+        if (failed.contains(id)
+            && partition.leader() == settings.nodeId()
+            && partition.isr().size() > 1) {
+          // On purpose uncaught: stopping is the only way to have another leader elected.
+          throw new IllegalStateException(
+              "This broker leads "
+                  + id
+                  + " but cannot serve it, which it can report only from metadata.version "
+                  + MetadataVersion.V3_7_IV2
+                  + " on");
+        }
+      } else {
         Uuid directory = directoryOf(id, partition);
-        if (!directory.equals(Directories.of(partition, settings.nodeId()))) {
+        if (!directory.equals(Directories.of(partition, settings.nodeId()))
+            || awaitsElection(id, partition)) {
           assignments
               .computeIfAbsent(directory, key -> new HashMap<>())
               .computeIfAbsent(topic.id(), key -> new ArrayList<>())
@@ -137,19 +161,41 @@ final class DirectoryReporter {
 
   private Uuid directoryOf(TopicPartition id, PartitionImage partition) {
     Uuid assigned = Directories.of(partition, settings.nodeId());
+    // Apache Kafka's controller takes a lost replica for an eligible one, though it may truncate.
+    if (!assigned.equals(Directories.LOST)
+        || !partition.details().eligible().contains(settings.nodeId())) {
+      refetching.remove(id);
+    } else if (partition.leader() != PartitionImage.NO_LEADER || refetching.contains(id)) {
+      refetching.add(id);
+      return assigned;
+    }
     LogDirectory directory = directories.directoryOf(id);
     if (directory != null && (directories.isOffline(directory) || !failed.contains(id))) {
       return settings.directoryIds().getOrDefault(directory.path(), Directories.LOST);
+    }
+    if (partition.failedReplicas().contains(settings.nodeId())) {
+      // The log may be in a directory that is offline, and come back with it.
+      return directories.offline().isEmpty() ? Directories.LOST : assigned;
     }
     // Without another candidate, a report would only delay the partition's return.
     boolean isLastCandidate =
         partition.isr().equals(List.of(settings.nodeId()))
             && partition.details().eligible().isEmpty();
-    return !failed.contains(id)
-            || isLastCandidate
-            || partition.failedReplicas().contains(settings.nodeId())
-        ? assigned
-        : Directories.LOST;
+    return !failed.contains(id) || isLastCandidate ? assigned : Directories.LOST;
+  }
+
+  /**
+   * Apache Kafka's controller judges a replica by its directory before a report, so it takes a
+   * second one.
+   */
+  private boolean awaitsElection(TopicPartition id, PartitionImage partition) {
+    ReplicaDetails details = partition.details();
+    return partition.leader() == PartitionImage.NO_LEADER
+        && !failed.contains(id)
+        && !partition.failedReplicas().contains(settings.nodeId())
+        && Registrations.isActive(image.get().brokers().get(settings.nodeId()))
+        && Stream.of(partition.isr(), details.eligible(), details.lastKnownEligible())
+            .anyMatch(ids -> ids.contains(settings.nodeId()));
   }
 
   /**

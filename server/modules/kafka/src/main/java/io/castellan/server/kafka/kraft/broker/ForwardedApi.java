@@ -276,6 +276,12 @@ public record ForwardedApi<Q extends Record, R extends Record>(
     return requestType.getAnnotation(Api.class).value();
   }
 
+  boolean changesTokens() {
+    return key() == ApiKey.CREATE_DELEGATION_TOKEN
+        || key() == ApiKey.RENEW_DELEGATION_TOKEN
+        || key() == ApiKey.EXPIRE_DELEGATION_TOKEN;
+  }
+
   boolean changesMetadata() {
     return key() != ApiKey.DESCRIBE_QUORUM && key() != ApiKey.LIST_PARTITION_REASSIGNMENTS;
   }

@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.ResponseHeader;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.Envelope;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.kafka.handler.security.DelegationTokenService;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.network.ForwardedPrincipal;
@@ -70,6 +71,12 @@ final class Forwarder {
     Consumer<ControllerChannel.Failure> fail =
         failure ->
             done.accept(failure(api, context, request, failure.error(), failure.getMessage()));
+    if (api.changesTokens() && !DelegationTokenService.mayUseTokenApis(context)) {
+      // Apache Kafka's controllers leave this check to the broker.
+      done.accept(
+          failure(api, context, request, ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED, null));
+      return;
+    }
     // Apache Kafka's controllers do not know that these topics are the AMQP server's.
     List<String> reserved =
         api.topics().apply(request, cache.image()).filter(LogCluster::isPrivate).toList();

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
@@ -14,9 +15,11 @@ import io.castellan.server.config.KraftSettings;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
+import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.handler.config.ConfigResourceTypes;
 import io.castellan.server.kafka.handler.metadata.ApiVersionsHandler;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
+import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.kraft.image.KraftFeatures;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -27,6 +30,8 @@ import io.castellan.server.kafka.membership.ControllerClient;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
@@ -38,6 +43,7 @@ import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
@@ -208,7 +214,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
           session()
               .register(
                   advertised.get(),
-                  possibleDataLoss.getAsBoolean() ? -1 : previousEpoch(),
+                  hasAllRecords() && !possibleDataLoss.getAsBoolean() ? previousEpoch() : -1,
                   refusal -> {
                     if (refusal == null) {
                       publish();
@@ -218,6 +224,34 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
                   });
         });
     return joined;
+  }
+
+  /**
+   * Returns whether the broker has every log that the controller may elect it for. Those in a
+   * directory that is no longer in {@code log.dirs} are noted, so that no empty log leads in their
+   * place.
+   */
+  private boolean hasAllRecords() {
+    int self = settings.nodeId();
+    LogDirectories opened = requireNonNull(directories);
+    List<TopicPartition> removed = new ArrayList<>();
+    boolean hasAll = true;
+    for (TopicImage topic : node.image().cluster().topics().values()) {
+      for (PartitionImage partition : topic.partitions()) {
+        TopicPartition id = new TopicPartition(topic.name(), partition.partition());
+        Uuid directory = Directories.of(partition, self);
+        if (partition.isr().contains(self) || partition.details().eligible().contains(self)) {
+          hasAll &= requireNonNull(logs).wasIntactAtStartup(id);
+        }
+        if (!Directories.isReserved(directory)
+            && !settings.directoryIds().containsValue(directory)
+            && opened.directoryOf(id) == null) {
+          removed.add(id);
+        }
+      }
+    }
+    opened.recordPossiblyLost(removed);
+    return hasAll;
   }
 
   /**
@@ -270,6 +304,9 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
       return;
     }
     RegisterBrokerRecord registration = image.brokers().get(settings.nodeId());
+    if (registration != null && registration.brokerEpoch() < session().epoch()) {
+      return; // Apache Kafka's epoch is the offset of the first change that a registration causes.
+    }
     if (registration != null && !registration.incarnationId().equals(session().incarnation())) {
       // On purpose uncaught: two processes must never act as one broker.
       throw new IllegalStateException(

@@ -45,6 +45,11 @@ final class FeatureControl {
       List<FinalizedFeatureUpdate> updates,
       boolean validateOnly,
       Consumer<KafkaAdminApiError> done) {
+    if (updates.stream().map(FinalizedFeatureUpdate::feature).distinct().count() < updates.size()) {
+      done.accept(
+          new KafkaAdminApiError(ErrorCode.INVALID_REQUEST, "A feature is listed more than once."));
+      return;
+    }
     MetadataImage image = writer.latest();
     Map<String, Integer> levels = new HashMap<>(image.cluster().features().levels());
     updates.forEach(update -> levels.put(update.feature(), update.level()));

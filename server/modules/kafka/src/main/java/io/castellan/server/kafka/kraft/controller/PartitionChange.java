@@ -14,6 +14,7 @@ import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.metadata.ReplicaDetails;
 import io.castellan.server.kafka.metadata.TopicImage;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -37,7 +38,7 @@ final class PartitionChange {
   private List<Integer> isr;
   private boolean recovering;
   private Map<Integer, Uuid> moved = Map.of();
-  private Set<Integer> suspects = Set.of();
+  private final Set<Integer> suspects = new HashSet<>();
   private @Nullable ElectionType election;
 
   PartitionChange(
@@ -69,7 +70,7 @@ final class PartitionChange {
 
   /** Names the brokers whose logs may have lost records. */
   PartitionChange suspects(Set<Integer> brokers) {
-    suspects = brokers;
+    suspects.addAll(brokers);
     return this;
   }
 
@@ -98,6 +99,10 @@ final class PartitionChange {
 
   /** Adds the record of the change to a list, unless nothing changes. Returns whether it did. */
   boolean addTo(List<MetadataRecord> records) {
+    // A broker reports the lost directory for a replica that is damaged.
+    before.replicas().stream()
+        .filter(id -> directoryOf(id).equals(Directories.LOST))
+        .forEach(suspects::add);
     ReplicaAssignment replicas =
         isReassigned() ? ReplicaAssignment.of(assignment.targetReplicas()) : assignment;
     PartitionState next = elect(replicas.replicas());

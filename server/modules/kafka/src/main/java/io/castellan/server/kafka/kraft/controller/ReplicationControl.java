@@ -170,11 +170,9 @@ final class ReplicationControl implements ActiveController {
         partition ->
             partition.leader() == PartitionImage.NO_LEADER
                 || partition.assignment().isBeingReassigned()
+                || !partition.failedReplicas().isEmpty()
                 || partition.isr().stream()
-                    .anyMatch(
-                        id ->
-                            !Registrations.isActive(image.brokers().get(id))
-                                || partition.failedReplicas().contains(id)),
+                    .anyMatch(id -> !Registrations.isActive(image.brokers().get(id))),
         change -> {});
   }
 

@@ -544,6 +544,14 @@ public final class LogDirectory implements AutoCloseable {
     return to;
   }
 
+  /** Like {@link #renameToStray}, for a partition whose log is not open. */
+  public Path renameUnopenedToStray(TopicPartition topicPartition) {
+    Path to = path.resolve(PartitionDirectoryName.stray(topicPartition, UUID.randomUUID()));
+    DurableFileOps.rename(directoryOf(topicPartition), to);
+    checkpoints.remove(topicPartition);
+    return to;
+  }
+
   /** Schedules the deletion of a partition directory whose log is not open. */
   public void deleteUnopened(
       TopicPartition topicPartition, FileDeletionQueue deletions, long dueMs) {

@@ -12,6 +12,7 @@ import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
+import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.kraft.image.ImageRecords;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
@@ -152,7 +153,9 @@ class ControllerSimulationTest {
                           controller.epoch(replica),
                           List.of(
                               new AssignReplicasToDirs.Request.DirectoryData(
-                                  ControllerFixture.directory(replica, random.nextInt(2)),
+                                  random.nextInt(4) == 0
+                                      ? Directories.LOST
+                                      : ControllerFixture.directory(replica, random.nextInt(2)),
                                   List.of(
                                       new AssignReplicasToDirs.Request.TopicData(
                                           topic.id(),

@@ -11,6 +11,9 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AssignReplicasToDirs;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
+import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import java.util.ArrayList;
@@ -125,25 +128,48 @@ class ControllerTest {
 
   @Test
   void aReplicaInAFailedDirectoryLeavesTheIsr() {
-    var replica =
-        new AssignReplicasToDirs.Request.TopicData(
-            requireNonNull(controller.image().cluster().topic("t")).id(),
-            List.of(new AssignReplicasToDirs.Request.PartitionData(0)));
     Uuid directory = ControllerFixture.directory(2, 1);
-    controller.<AssignReplicasToDirs.Response>call(
-        done ->
-            controller.replication.assignDirectories(
-                new AssignReplicasToDirs.Request(
-                    2,
-                    controller.epoch(2),
-                    List.of(
-                        new AssignReplicasToDirs.Request.DirectoryData(
-                            directory, List.of(replica)))),
-                done));
+    assign(2, directory);
     controller.heartbeat(2, false, List.of(directory));
 
     assertState(controller, 1, List.of(1, 3), List.of());
     assertEquals(List.of(2), controller.partition("t").failedReplicas());
+  }
+
+  @Test
+  void aReplicaThatIsReportedLostIsNotEligible() {
+    controller.fence(3);
+    assign(2, Directories.LOST);
+    assertState(controller, 1, List.of(1), List.of());
+  }
+
+  private void assign(int broker, Uuid directory) {
+    var replica =
+        new AssignReplicasToDirs.Request.TopicData(
+            requireNonNull(controller.image().cluster().topic("t")).id(),
+            List.of(new AssignReplicasToDirs.Request.PartitionData(0)));
+    controller.<AssignReplicasToDirs.Response>call(
+        done ->
+            controller.replication.assignDirectories(
+                new AssignReplicasToDirs.Request(
+                    broker,
+                    controller.epoch(broker),
+                    List.of(
+                        new AssignReplicasToDirs.Request.DirectoryData(
+                            directory, List.of(replica)))),
+                done));
+  }
+
+  @Test
+  void aFeatureCannotBeListedTwice() {
+    ControllerFixture old = withBrokers(MetadataVersion.V3_9_IV0);
+    var updates =
+        List.of(
+            new FinalizedFeatureUpdate("metadata.version", 22, 1),
+            new FinalizedFeatureUpdate("metadata.version", 27, 1));
+    assertEquals(
+        ErrorCode.INVALID_REQUEST,
+        old.<KafkaAdminApiError>call(done -> old.features.update(updates, false, done)).code());
   }
 
   @Test
