@@ -166,7 +166,7 @@ final class Dispatcher implements AutoCloseable {
                   call.client.getHostAddress());
             }
             reply.complete(Reply.of(refusal));
-          } catch (RuntimeException | StackOverflowError e) {
+          } catch (RuntimeException | StackOverflowError | LinkageError e) {
             log.error("Failed to serve a schema registry request request=[{}]", call, e);
             reply.complete(Reply.of(new RegistryException(500, "Internal Server Error")));
           }
