@@ -14,8 +14,9 @@ public final class ClientQuotaValidator {
    * Validates the entity of a request.
    *
    * @param parts the entity names by type; a null name means the default entity
+   * @param kraft whether errors have the wording of Apache's KRaft controller
    */
-  public static QuotaEntity parseEntity(Map<String, @Nullable String> parts)
+  public static QuotaEntity parseEntity(Map<String, @Nullable String> parts, boolean kraft)
       throws InvalidAdminRequestException {
     if (parts.isEmpty()) {
       throw invalid("Invalid empty client quota entity");
@@ -34,8 +35,10 @@ public final class ClientQuotaValidator {
     }
     if (parts.containsKey(ClientQuotaEntityFilter.IP) && parts.size() > 1) {
       throw invalid(
-          "Invalid quota entity combination, IP entity should not be used with user/client ID"
-              + " entity.");
+          "Invalid quota entity combination, IP entity "
+              + (kraft
+                  ? "shouldnot be combined with User or ClientId"
+                  : "should not be used with user/client ID entity."));
     }
     return new QuotaEntity(
         name(parts, ClientQuotaEntityFilter.USER),
@@ -53,9 +56,13 @@ public final class ClientQuotaValidator {
    *
    * @param config the current config, which may include SCRAM credentials; modified in place
    * @param changes the new quota values by key; null removes a quota
+   * @param kraft whether to apply the further checks of Apache's KRaft controller
    */
   public static Map<String, String> apply(
-      QuotaEntity entity, Map<String, String> config, Map<String, @Nullable Double> changes)
+      QuotaEntity entity,
+      Map<String, String> config,
+      Map<String, @Nullable Double> changes,
+      boolean kraft)
       throws InvalidAdminRequestException {
     for (Map.Entry<String, @Nullable Double> change : changes.entrySet()) {
       String name = change.getKey();
@@ -70,6 +77,12 @@ public final class ClientQuotaValidator {
       }
       if (key == null || key.isIpQuota() != (entity.address() != null)) {
         throw invalid("Invalid configuration key " + name);
+      }
+      if (kraft && limit <= 0) {
+        throw invalid("Quota " + name + " must be greater than 0");
+      }
+      if (kraft && key.isWhole() && limit != Math.rint(limit)) {
+        throw invalid(name + " cannot be a fractional value.");
       }
       try {
         config.put(name, key.format(limit));

@@ -30,21 +30,27 @@ public final class CreatePartitionsValidator {
     TopicImage existing = image.topic(topic);
     if (existing == null) {
       throw new InvalidAdminRequestException(
-          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "The topic '" + topic + "' does not exist.");
+          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+          image.isKraft()
+              ? "This server does not host this topic-partition."
+              : "The topic '" + topic + "' does not exist.");
     }
     int currentCount = existing.partitions().size();
     if (count < currentCount) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_PARTITIONS,
-          "Topic currently has "
-              + currentCount
-              + " partitions, which is higher than the requested "
-              + count
-              + ".");
+          image.isKraft()
+              ? "The topic %s currently has %d partition(s); %d would not be an increase."
+                  .formatted(topic, currentCount, count)
+              : "Topic currently has %d partitions, which is higher than the requested %d."
+                  .formatted(currentCount, count));
     }
     if (count == currentCount) {
       throw new InvalidAdminRequestException(
-          ErrorCode.INVALID_PARTITIONS, "Topic already has " + currentCount + " partitions.");
+          ErrorCode.INVALID_PARTITIONS,
+          "Topic already has "
+              + currentCount
+              + (image.isKraft() ? " partition(s)." : " partitions."));
     }
     List<Integer> firstPartitionReplicas =
         existing.partitions().get(0).assignment().originalReplicas();
@@ -98,13 +104,20 @@ public final class CreatePartitionsValidator {
     }
     if (assignments.size() != added) {
       throw invalidAssignment(
-          "Increasing the number of partitions by "
-              + added
-              + " but "
-              + assignments.size()
-              + " assignments provided.");
+          image.isKraft()
+              ? "Attempted to add %d additional partition(s), but only %d assignment(s) were specified."
+                  .formatted(added, assignments.size())
+              : "Increasing the number of partitions by %d but %d assignments provided."
+                  .formatted(added, assignments.size()));
     }
     SortedMap<Integer, List<Integer>> assigned = new TreeMap<>();
+    for (int i = 0; i < added; i++) {
+      assigned.put(currentCount + i, assignments.get(i));
+    }
+    if (image.isKraft()) {
+      KraftPlacement.check(image, assigned, replicationFactor);
+      return assigned;
+    }
     for (int i = 0; i < added; i++) {
       List<Integer> replicas = assignments.get(i);
       int partition = currentCount + i;
@@ -120,10 +133,6 @@ public final class CreatePartitionsValidator {
                 + partition
                 + ".");
       }
-      assigned.put(partition, replicas);
-    }
-    if (image.isKraft()) {
-      KraftPlacement.check(image, assigned);
     }
     checkReplicationFactor(assigned, replicationFactor);
     return assigned;

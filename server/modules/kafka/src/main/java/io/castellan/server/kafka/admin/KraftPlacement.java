@@ -94,10 +94,16 @@ public final class KraftPlacement {
   }
 
   /** Checks the brokers that a client chose for new partitions. */
-  static void check(ClusterImage image, Map<Integer, List<Integer>> assignments)
+  static void check(
+      ClusterImage image, Map<Integer, List<Integer>> assignments, int replicationFactor)
       throws InvalidAdminRequestException {
     for (Map.Entry<Integer, List<Integer>> partition : assignments.entrySet()) {
       String problem = problem(image, partition.getValue(), List.of());
+      if (problem == null && partition.getValue().size() != replicationFactor) {
+        problem =
+            "The manual partition assignment includes a partition with %d replica(s), but this is not consistent with previous partitions, which have %d replica(s)."
+                .formatted(partition.getValue().size(), replicationFactor);
+      }
       if (problem == null && partition.getValue().stream().noneMatch(id -> isActive(image, id))) {
         problem =
             "All brokers specified in the manual partition assignment for partition "

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -105,7 +106,8 @@ public final class TopicConfigValidator {
   }
 
   /** Validates like {@link #validate}, with the error messages of AlterConfigs. */
-  public static void validateAltered(String topic, Map<String, String> config, Settings broker)
+  public static void validateAltered(
+      String topic, Map<String, String> config, Settings broker, boolean kraft)
       throws InvalidAdminRequestException {
     for (String name : config.keySet()) {
       if (ConfigTable.topic().find(name) == null) {
@@ -118,9 +120,11 @@ public final class TopicConfigValidator {
     } catch (ConfigException e) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG,
-          "Invalid config value for resource ConfigResource(type=TOPIC, name='"
-              + topic
-              + "'): "
+          (kraft
+                  ? ""
+                  : "Invalid config value for resource ConfigResource(type=TOPIC, name='"
+                      + topic
+                      + "'): ")
               + e.getMessage());
     }
   }
@@ -131,15 +135,21 @@ public final class TopicConfigValidator {
    * @param table the config definitions of the resource, a topic or a broker
    * @param config the resource's config overrides; modified in place
    * @param value the operand; unused for DELETE
+   * @param kraft whether errors have the wording of Apache's KRaft controller
    */
   public static void alter(
-      ConfigTable table, Map<String, String> config, String name, AlterOp operation, String value)
+      ConfigTable table,
+      Map<String, String> config,
+      String name,
+      AlterOp operation,
+      String value,
+      boolean kraft)
       throws InvalidAdminRequestException {
     switch (operation) {
       case SET -> config.put(name, value);
       case DELETE -> config.remove(name);
       case APPEND -> {
-        List<String> list = currentList(table, config, name, "append");
+        List<String> list = currentList(table, config, name, operation, kraft);
         Set<String> present = new HashSet<>(list);
         for (String element : split(value)) {
           if (present.add(element)) {
@@ -149,7 +159,7 @@ public final class TopicConfigValidator {
         config.put(name, String.join(",", list));
       }
       case SUBTRACT -> {
-        List<String> list = currentList(table, config, name, "subtract");
+        List<String> list = currentList(table, config, name, operation, kraft);
         config.put(name, String.join(",", subtract(list, split(value))));
       }
     }
@@ -169,13 +179,18 @@ public final class TopicConfigValidator {
   }
 
   private static List<String> currentList(
-      ConfigTable table, Map<String, String> config, String name, String operation)
+      ConfigTable table, Map<String, String> config, String name, AlterOp operation, boolean kraft)
       throws InvalidAdminRequestException {
     ConfigKey key = table.find(name);
     if (key == null || key.type() != ValueType.LIST) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG,
-          "Config value " + operation + " is not allowed for config key: " + name);
+          kraft
+              ? "Can't " + operation + " to key " + name + " because its type is not LIST."
+              : "Config value "
+                  + operation.name().toLowerCase(Locale.ROOT)
+                  + " is not allowed for config key: "
+                  + name);
     }
     String text = config.getOrDefault(name, key.defaultText() == null ? "" : key.defaultText());
     return split(text);

@@ -65,7 +65,10 @@ public final class TopicNames {
     if (!colliding.isEmpty()) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_TOPIC_EXCEPTION,
-          "Topic '" + name + "' collides with existing topics: " + String.join(", ", colliding));
+          "Topic '"
+              + name
+              + "' collides with existing topic"
+              + (image.isKraft() ? ": " + colliding.get(0) : "s: " + String.join(", ", colliding)));
     }
   }
 

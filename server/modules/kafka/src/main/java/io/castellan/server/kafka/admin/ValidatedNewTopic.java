@@ -67,7 +67,7 @@ public record ValidatedNewTopic(
     TopicNames.validate(spec.name, image);
     if (!spec.assignments.isEmpty()) {
       if (image.isKraft()) {
-        KraftPlacement.check(image, replicas);
+        KraftPlacement.check(image, replicas, replicas.values().iterator().next().size());
       }
       checkAssignments(spec.assignments);
     }

@@ -66,7 +66,7 @@ public record AdminApis(
         DeleteTopics.Request.class,
         new DeleteTopicsHandler(cache, topics, config.topicCreation().deletable()));
     registry.register(CreatePartitions.Request.class, new CreatePartitionsHandler(cache, topics));
-    registry.register(ElectLeaders.Request.class, new ElectLeadersHandler(controller));
+    registry.register(ElectLeaders.Request.class, new ElectLeadersHandler(controller, cache));
     registry.register(
         AlterPartitionReassignments.Request.class,
         new AlterPartitionReassignmentsHandler(controller));
@@ -105,7 +105,8 @@ public record AdminApis(
         AlterUserScramCredentials.Request.class,
         new AlterUserScramCredentialsHandler(cache, configs));
     registry.register(DescribeAcls.Request.class, new DescribeAclsHandler(acls::snapshot));
-    registry.register(CreateAcls.Request.class, new CreateAclsHandler(acls));
+    registry.register(
+        CreateAcls.Request.class, new CreateAclsHandler(acls, config.kraft() != null));
     registry.register(DeleteAcls.Request.class, new DeleteAclsHandler(acls));
     registry.register(
         DescribeClientQuotas.Request.class,

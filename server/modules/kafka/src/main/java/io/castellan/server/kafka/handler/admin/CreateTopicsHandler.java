@@ -131,6 +131,11 @@ public final class CreateTopicsHandler
       return new KafkaAdminApiError(
           ErrorCode.INVALID_REQUEST, "Found multiple entries for this topic.");
     }
+    if (config.kraft() != null && topic.name().equals(TopicNames.CLUSTER_METADATA)) {
+      return new KafkaAdminApiError(
+          ErrorCode.INVALID_REQUEST,
+          "Creation of internal topic " + topic.name() + " is prohibited.");
+    }
     if (topic.name().equals(TopicNames.CLUSTER_METADATA)
         || (LogCluster.isPrivate(topic.name())
             && !(config.kraft() != null && context.ownsTopic(topic.name())))

@@ -7,6 +7,8 @@ import io.castellan.kafka.protocol.message.ElectLeaders.Response.ReplicaElection
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.membership.ControllerAccess;
+import io.castellan.server.kafka.membership.MetadataCache;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -28,9 +30,11 @@ public final class ElectLeadersHandler
   private static final ElectionType[] TYPES = {ElectionType.PREFERRED, ElectionType.UNCLEAN};
 
   private final ControllerAccess access;
+  private final MetadataCache metadataCache;
 
-  public ElectLeadersHandler(ControllerAccess access) {
+  public ElectLeadersHandler(ControllerAccess access, MetadataCache metadataCache) {
     this.access = access;
+    this.metadataCache = metadataCache;
   }
 
   @Override
@@ -84,7 +88,7 @@ public final class ElectLeadersHandler
             .toList();
   }
 
-  private static ElectLeaders.Response response(
+  private ElectLeaders.Response response(
       ElectionType type, Map<TopicPartition, ErrorCode> outcomes) {
     Map<String, List<PartitionResult>> topics = new LinkedHashMap<>();
     outcomes.forEach(
@@ -103,22 +107,31 @@ public final class ElectLeadersHandler
   }
 
   /** Returns Apache Kafka's message for an error, which the admin tools print. */
-  private static @Nullable String message(
-      ElectionType type, TopicPartition partition, ErrorCode error) {
+  private @Nullable String message(ElectionType type, TopicPartition partition, ErrorCode error) {
+    ClusterImage image = metadataCache.image();
     return switch (error) {
       case NONE, NOT_CONTROLLER -> null;
       case ELECTION_NOT_NEEDED -> "Leader election not needed for topic partition.";
-      case UNKNOWN_TOPIC_OR_PARTITION -> "The partition does not exist.";
+      case UNKNOWN_TOPIC_OR_PARTITION -> {
+        if (!image.isKraft()) {
+          yield "The partition does not exist.";
+        }
+        yield image.topic(partition.topic()) == null
+            ? "No such topic as " + partition.topic()
+            : "No such partition as " + partition.topic() + "-" + partition.partition();
+      }
       default ->
-          "Failed to elect leader for partition "
-              + partition.topic()
-              + "-"
-              + partition.partition()
-              + " under strategy "
-              + switch (type) {
-                case PREFERRED -> "PreferredReplicaPartitionLeaderElectionStrategy";
-                case UNCLEAN -> "OfflinePartitionLeaderElectionStrategy(true)";
-              };
+          image.isKraft()
+              ? null
+              : "Failed to elect leader for partition "
+                  + partition.topic()
+                  + "-"
+                  + partition.partition()
+                  + " under strategy "
+                  + switch (type) {
+                    case PREFERRED -> "PreferredReplicaPartitionLeaderElectionStrategy";
+                    case UNCLEAN -> "OfflinePartitionLeaderElectionStrategy(true)";
+                  };
     };
   }
 }

@@ -124,7 +124,8 @@ public final class AlterClientQuotasHandler
       throws InvalidAdminRequestException {
     Map<String, @Nullable String> parts = new HashMap<>();
     entry.entity().forEach(part -> parts.put(part.entityType(), part.entityName()));
-    QuotaEntity entity = ClientQuotaValidator.parseEntity(parts);
+    boolean kraft = metadataCache.image().isKraft();
+    QuotaEntity entity = ClientQuotaValidator.parseEntity(parts, kraft);
     Map<String, @Nullable Double> changes = new TreeMap<>();
     entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
     EntityConfigUpdater updater =
@@ -132,7 +133,9 @@ public final class AlterClientQuotasHandler
     Runnable apply =
         () ->
             updater.apply(
-                before -> ClientQuotaValidator.apply(entity, before, changes), validateOnly, done);
+                before -> ClientQuotaValidator.apply(entity, before, changes, kraft),
+                validateOnly,
+                done);
     String address = parts.get(ClientQuotaEntityFilter.IP);
     boolean setsValue = changes.values().stream().anyMatch(Objects::nonNull);
     // A host's quota can be removed even if its name no longer resolves.

@@ -159,7 +159,8 @@ final class AlterConfigsProcessor {
       return new Target(
           "topics/" + name,
           (before, after) -> {
-            TopicConfigValidator.validateAltered(name, after, layers().effective());
+            TopicConfigValidator.validateAltered(
+                name, after, layers().effective(), config.kraft() != null);
             TopicConfigValidator.validateTiering(before, after, unsupported.isTiered(name, before));
           },
           StorageFormat.PLAIN);

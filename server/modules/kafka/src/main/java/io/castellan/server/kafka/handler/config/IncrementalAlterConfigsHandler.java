@@ -35,6 +35,7 @@ public final class IncrementalAlterConfigsHandler
     implements KafkaApiHandler<IncrementalAlterConfigs.Request, IncrementalAlterConfigs.Response> {
   private final AlterConfigsProcessor processor;
   private final IntSupplier brokerId;
+  private final boolean kraft;
 
   /**
    * Creates the handler.
@@ -52,6 +53,7 @@ public final class IncrementalAlterConfigsHandler
     this.processor =
         new AlterConfigsProcessor(
             metadataCache, configStore, unsupported, config, listenerValidator);
+    this.kraft = config.kraft() != null;
     this.brokerId = metadataCache::brokerId;
   }
 
@@ -116,7 +118,7 @@ public final class IncrementalAlterConfigsHandler
     }
   }
 
-  private static Map<String, String> applyOperations(
+  private Map<String, String> applyOperations(
       Map<String, String> settings, IncrementalAlterConfigs.Request.AlterConfigsResource resource)
       throws InvalidAdminRequestException {
     ConfigTable table =
@@ -145,7 +147,7 @@ public final class IncrementalAlterConfigsHandler
             ErrorCode.INVALID_REQUEST, "Null value not supported for : " + config.name());
       }
       TopicConfigValidator.alter(
-          table, settings, config.name(), operation, value == null ? "" : value);
+          table, settings, config.name(), operation, value == null ? "" : value, kraft);
     }
     return settings;
   }

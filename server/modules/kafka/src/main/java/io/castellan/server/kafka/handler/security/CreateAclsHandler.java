@@ -33,9 +33,11 @@ public final class CreateAclsHandler
   private static final byte PREFIXED = 4;
 
   private final AclStore store;
+  private final boolean kraft;
 
-  public CreateAclsHandler(AclStore store) {
+  public CreateAclsHandler(AclStore store, boolean kraft) {
     this.store = store;
+    this.kraft = kraft;
   }
 
   /** The ACLs to add to one resource, and the indexes of their results in the response. */
@@ -130,8 +132,7 @@ public final class CreateAclsHandler
     return new ResourcePattern(type, creation.resourceName(), patternType == PREFIXED);
   }
 
-  private static KafkaAclEntry toAclEntry(AclCreation creation)
-      throws InvalidAdminRequestException {
+  private KafkaAclEntry toAclEntry(AclCreation creation) throws InvalidAdminRequestException {
     KafkaAclOperation operation = KafkaAclOperation.fromCode(creation.operation());
     if (operation == null || !KafkaAclEntry.isPermission(creation.permissionType())) {
       throw new InvalidAdminRequestException(
@@ -140,8 +141,12 @@ public final class CreateAclsHandler
     if (creation.principal().indexOf(':') <= 0) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_REQUEST,
-          "expected a string in format principalType:principalName but got "
-              + creation.principal());
+          kraft
+              ? "Could not parse principal from `"
+                  + creation.principal()
+                  + "` (no colon is present separating the principal type from the principal name)"
+              : "expected a string in format principalType:principalName but got "
+                  + creation.principal());
     }
     return new KafkaAclEntry(
         creation.principal(),
