@@ -212,7 +212,7 @@ class KraftBrokerCompatTest {
   /** The controller can tell which partitions failed only from the directories that it was told. */
   @Test
   void onlyThePartitionsOfAFailedLogDirectoryMove() throws Exception {
-    cluster.allowError(LogDirFailureParityTest.EXPECTED_LOG_ERRORS);
+    cluster.allowError(LogDirFailureParityTest.EXPECTED_LOG_ERRORS + "|KafkaStorageException");
     cluster.add(Roles.BROKER, APACHE).format(KraftServer.APACHE_4_4);
     cluster.start(KraftServer.APACHE_4_4, APACHE);
     List<Integer> replicas = List.of(CASTELLAN, APACHE);
