@@ -97,7 +97,7 @@ final class Rejoin {
     if (!node.isVoter()
         || answers > Math.min(voters.size() - voters.majority(), voters.size() - 2)) {
       confirmed = true;
-      if (loss == DataLoss.VOTE) {
+      if (loss == DataLoss.VOTE || !node.isVoter()) {
         if (node.isVoter() && node.election().leaderId() == LeaderAndEpoch.NONE) {
           // It may have voted in this epoch, but in no later one.
           node.observe(new LeaderAndEpoch(LeaderAndEpoch.NONE, node.epoch() + 1), Map.of());

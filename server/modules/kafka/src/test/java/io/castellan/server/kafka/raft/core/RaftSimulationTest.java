@@ -64,7 +64,7 @@ class RaftSimulationTest {
         violation::getMessage);
   }
 
-  private static final class Run {
+  static final class Run {
     private final Scenario scenario;
     private final boolean detectsLoss;
     private final SimulatedQuorum quorum;
