@@ -110,9 +110,17 @@ final class TestReplica implements RaftListener, AutoCloseable {
             new ApiVersions.Response.SupportedFeatureKey("kraft.version", (short) 0, (short) 1));
     registry.<ApiVersions.Request, ApiVersions.Response>register(
         ApiVersions.Request.class,
+        // Apache Kafka before 3.9 stops at a feature whose range starts at 0.
         (context, request, responder) ->
             responder.send(
-                new ApiVersions.Response((short) 0, apis, 0, features, -1, List.of(), false)));
+                new ApiVersions.Response(
+                    (short) 0,
+                    apis,
+                    0,
+                    context.version() < 4 ? List.of() : features,
+                    -1,
+                    List.of(),
+                    false)));
     return registry;
   }
 
