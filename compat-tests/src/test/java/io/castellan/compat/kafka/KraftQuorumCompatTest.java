@@ -60,16 +60,29 @@ class KraftQuorumCompatTest {
   }
 
   @ParameterizedTest(name = "{0} is replaced by {1}")
-  @CsvSource({"CASTELLAN, APACHE_4_4", "APACHE_4_4, CASTELLAN"})
+  @CsvSource({
+    "CASTELLAN, APACHE_4_4, 4.4",
+    "APACHE_4_4, CASTELLAN, 4.4",
+    "CASTELLAN, APACHE_3_9, 3.9",
+    "APACHE_3_9, CASTELLAN, 3.9"
+  })
   void aNewControllerFetchesASnapshotIsAddedAndTakesOver(
-      KraftServer first, KraftServer second, @TempDir Path directory) throws Exception {
+      KraftServer first, KraftServer second, String release, @TempDir Path directory)
+      throws Exception {
     List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
     config.add("metadata.log.max.record.bytes.between.snapshots=1100000");
     try (KraftCluster cluster =
         new KraftCluster(directory, Voters.DYNAMIC, config)
             .add(Roles.CONTROLLER, 1)
             .add(Roles.BROKER, BROKER)) {
-      cluster.format(first);
+      // Writing a config settles the initial voters.
+      cluster.writeConfig(1);
+      cluster.add(Roles.CONTROLLER, 2);
+      for (int id : List.of(1, 2, BROKER)) {
+        cluster.configure(
+            id, "controller.quorum.bootstrap.servers=" + cluster.bootstrapControllers());
+      }
+      cluster.format(first, "--release-version=" + release);
       cluster.start(first, 1);
       cluster.start(CASTELLAN, BROKER);
       try (Admin admin = cluster.admin()) {
@@ -81,7 +94,6 @@ class KraftQuorumCompatTest {
       }
       Await.until("the leader's snapshot", TIMEOUT, () -> !snapshots(cluster, 1).isEmpty());
 
-      cluster.add(Roles.CONTROLLER, 2).format(second);
       cluster.start(second, 2);
       cluster.awaitCaughtUp();
       Path snapshot = snapshots(cluster, 1).get(0);
@@ -116,7 +128,7 @@ class KraftQuorumCompatTest {
       cluster.stop(BROKER);
       cluster.stop(1);
       Files.move(log(cluster, BROKER), directory.resolve("discarded"));
-      cluster.configure(BROKER, "controller.quorum.bootstrap.servers=" + controller(cluster, 2));
+
       cluster.start(CASTELLAN, BROKER);
       try (Admin admin = cluster.admin()) {
         assertEquals(

@@ -85,7 +85,8 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
             .noneMatch(dir -> dir.toAbsolutePath().normalize().equals(settings.metadataDir()))) {
       resources.add(DirectoryLock.acquire(settings.metadataDir(), ".lock"));
     }
-    MetadataImage local = MetadataLoader.check(settings);
+    MetadataLoader.Local found = MetadataLoader.check(settings);
+    MetadataImage local = found.image();
     List<MetadataRecord> bootstrap = bootstrap(settings, local);
 
     Scope state = resources.add(StateBudget.PROCESS.scope());
@@ -103,7 +104,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
                 address.host(),
                 address.port(),
                 client);
-    raft = KafkaRaftClient.open(raftConfig(settings), lane, clients);
+    raft = KafkaRaftClient.open(raftConfig(settings), found.files(), lane, clients);
     resources.add(this::leaveQuorum);
     QuorumController role =
         settings.isController()
@@ -157,7 +158,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
 
   /** Reads the node's metadata files as a start does, and fails as it would. Writes nothing. */
   public static void check(KraftSettings settings) {
-    var unused = bootstrap(settings, MetadataLoader.check(settings));
+    var unused = bootstrap(settings, MetadataLoader.check(settings).image());
   }
 
   private static List<MetadataRecord> bootstrap(KraftSettings settings, MetadataImage local) {

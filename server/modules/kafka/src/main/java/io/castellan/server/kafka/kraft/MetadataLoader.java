@@ -50,28 +50,33 @@ final class MetadataLoader implements RaftListener {
     this.image = replay.image();
   }
 
+  /** What a node's files hold. */
+  record Local(MetadataImage image, MetadataLogReader.Contents files) {}
+
   /**
    * Replays all that a node's files hold, committed or not, without changing them.
    *
    * @throws BrokerClusterJoinException if this release does not understand it
    */
-  static MetadataImage check(KraftSettings settings) {
+  static Local check(KraftSettings settings) {
     MetadataReplay local = new MetadataReplay(settings.clusterId());
     try {
-      MetadataLogReader.read(
-          settings.metadataDir(),
-          new RaftReader() {
-            @Override
-            public void onSnapshot(OffsetAndEpoch end, Iterator<byte[]> values) {
-              local.loadSnapshot(end.offset(), values);
-            }
+      MetadataLogReader.Contents files =
+          MetadataLogReader.read(
+              settings.metadataDir(),
+              settings.isController(),
+              new RaftReader() {
+                @Override
+                public void onSnapshot(OffsetAndEpoch end, Iterator<byte[]> values) {
+                  local.loadSnapshot(end.offset(), values);
+                }
 
-            @Override
-            public void onCommit(RaftBatch batch) {
-              local.apply(batch.baseOffset(), batch.lastOffset(), batch.values());
-            }
-          });
-      return requireSupported(local.image());
+                @Override
+                public void onCommit(RaftBatch batch) {
+                  local.apply(batch.baseOffset(), batch.lastOffset(), batch.values());
+                }
+              });
+      return new Local(requireSupported(local.image()), files);
     } catch (IllegalStateException e) {
       throw new BrokerClusterJoinException(
           settings.metadataDir().resolve(SnapshotFile.DIRECTORY) + ": " + e.getMessage());

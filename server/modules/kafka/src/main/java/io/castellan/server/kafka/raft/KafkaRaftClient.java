@@ -26,6 +26,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Runs a {@link RaftNode} on a lane, with real files, connections and time.
@@ -34,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * fsync, serves all of them. Between events the only timer is the node's next deadline.
  */
 public final class KafkaRaftClient implements RaftClient {
+  private static final Logger LOG = LoggerFactory.getLogger(KafkaRaftClient.class);
+  private static final long FULL_WARNING_INTERVAL_MS = 60_000;
+
   private final RaftConfig config;
   private final Lane lane;
   private final Clock clock;
@@ -57,17 +62,18 @@ public final class KafkaRaftClient implements RaftClient {
   private @Nullable ScheduledTaskHandle timer;
   private long timerMs = RaftNode.NEVER;
   private long closeMs = RaftNode.NEVER;
+  private long nextFullWarningMs;
 
   private KafkaRaftClient(
       RaftConfig config,
+      MetadataLogReader.Contents files,
       Lane lane,
-      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients,
-      RaftReader check) {
+      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients) {
     this.config = config;
     this.lane = lane;
     this.clock = lane.clock();
     this.originMs = clock.monotonicMs();
-    this.log = new MetadataLog(config, clock, check);
+    this.log = new MetadataLog(config, files, clock);
     this.peers = new Peers(config.quorum(), clients, this::submit, this::nowMs);
     this.node =
         new RaftNode(
@@ -87,18 +93,17 @@ public final class KafkaRaftClient implements RaftClient {
   /**
    * Opens and recovers the log. May be called on any thread.
    *
+   * @param files what {@link MetadataLogReader#read} has just found in the directory
    * @param clients creates a client for a controller's listener
-   * @param check receives the latest snapshot and every batch after it, committed or not, before
-   *     anything is written; it throws to stop the start
    * @throws StorageException if a file is damaged; the message names it and the remedy
    * @throws QuorumException if there is no way to find the quorum
    */
   public static RaftClient open(
       RaftConfig config,
+      MetadataLogReader.Contents files,
       Lane lane,
-      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients,
-      RaftReader check) {
-    KafkaRaftClient client = new KafkaRaftClient(config, lane, clients, check);
+      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients) {
+    KafkaRaftClient client = new KafkaRaftClient(config, files, lane, clients);
     if (client.node.peerAddresses().isEmpty() && !client.voters().isOnly(config.quorum().self())) {
       client.log.close(true);
       throw new QuorumException(
@@ -109,14 +114,6 @@ public final class KafkaRaftClient implements RaftClient {
     return client;
   }
 
-  /** Opens the log for a caller that has checked its records already, or does not need to. */
-  public static RaftClient open(
-      RaftConfig config,
-      Lane lane,
-      BiFunction<HostPort, BrokerClientConfig, BrokerClient> clients) {
-    return open(config, lane, clients, MetadataLogReader.NO_READER);
-  }
-
   @Override
   public void serve(KafkaApiHandlerRegistry registry) {
     new RaftHandlers(config.quorum().clusterId(), registry, this::handle).register();
@@ -125,9 +122,7 @@ public final class KafkaRaftClient implements RaftClient {
   private void handle(RaftRequest request, Consumer<RaftResponse> responder) {
     lane.executeOnLaneThread(
         () -> {
-          if (running) {
-            run(() -> node.handle(request, responder, nowMs()));
-          } else {
+          if (!run(() -> node.handle(request, responder, nowMs()))) {
             responder.accept(
                 RaftResponse.of(ErrorCode.BROKER_NOT_AVAILABLE, RaftResponse.Flag.EMPTY));
           }
@@ -162,8 +157,7 @@ public final class KafkaRaftClient implements RaftClient {
           "Cannot append a batch of " + values.size() + " records and " + bytes + " bytes");
     }
     long before = endOffset();
-    run(() -> node.append(epoch, values));
-    if (endOffset() == before) {
+    if (!run(() -> node.append(epoch, values)) || endOffset() == before) {
       return NOT_LEADER;
     }
     metrics.onAppend(values.size(), endOffset());
@@ -242,19 +236,49 @@ public final class KafkaRaftClient implements RaftClient {
     lane.executeOnLaneThread(() -> run(event));
   }
 
-  /** Runs an event, unless the client has stopped, and queues the step that follows it. */
-  private void run(Runnable event) {
+  /**
+   * Runs an event, and queues the step that follows it.
+   *
+   * @return false if the event failed, or the client has stopped
+   */
+  private boolean run(Runnable event) {
     if (!running) {
-      return;
+      return false;
     }
+    queueStep();
     try {
       event.run();
+      return true;
     } catch (RuntimeException e) {
-      fail(e);
+      onError(e);
+      return false;
     }
+  }
+
+  private void queueStep() {
     if (!stepQueued) {
       stepQueued = true;
       lane.executeOnLaneThread(this::step);
+    }
+  }
+
+  /** A full disk is waited out, so that the broker beside this client can still free space. */
+  private void onError(RuntimeException cause) {
+    if (!(cause instanceof StorageException storage && storage.isFull())) {
+      fail(cause);
+      return;
+    }
+    if (nowMs() >= nextFullWarningMs) {
+      nextFullWarningMs = nowMs() + FULL_WARNING_INTERVAL_MS;
+      LOG.warn(
+          "This node cannot lead, vote or fetch metadata until its disk has room again: {}",
+          cause.getMessage());
+    }
+    try {
+      node.onDiskFull(log.endAfterFullDisk(), nowMs());
+      queueStep();
+    } catch (RuntimeException e) {
+      fail(e);
     }
   }
 
@@ -269,7 +293,7 @@ public final class KafkaRaftClient implements RaftClient {
       checkClusterId();
       nextMs = Math.min(node.poll(nowMs()), closeMs);
     } catch (RuntimeException e) {
-      fail(e);
+      onError(e);
       return;
     }
     publish(clock.nanoTime() - startNanos);
@@ -287,9 +311,14 @@ public final class KafkaRaftClient implements RaftClient {
   private void deliver() {
     try {
       if (delivery != null && delivery.run()) {
-        run(() -> {});
+        queueStep();
       }
     } catch (RuntimeException e) {
+      if (e instanceof StorageException storage && storage.isFull()) {
+        // A read first writes what the listener has just appended, or opens a file.
+        onError(e);
+        return;
+      }
       // The log is intact, so the node can still hand over and vote until it is shut down.
       delivery = null;
       run(() -> node.stop(nowMs()));

@@ -22,6 +22,7 @@ import io.castellan.server.kafka.raft.core.Membership;
 import io.castellan.server.kafka.raft.core.OffsetAndEpoch;
 import io.castellan.server.kafka.raft.core.RaftStorage;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.storage.AppendOnlyFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -53,15 +54,12 @@ final class MetadataLog implements RaftStorage {
   private final PartitionLog log;
   private boolean dirty;
 
-  /**
-   * Verifies the directory and passes its records to a reader. Only then does it write: it creates
-   * what is missing, truncates a torn tail and deletes leftovers.
-   */
-  MetadataLog(RaftConfig config, Clock clock, RaftReader reader) {
+  /** Creates what is missing, truncates a torn tail and deletes leftovers. */
+  MetadataLog(RaftConfig config, MetadataLogReader.Contents found, Clock clock) {
     this.config = config;
     this.directory = config.directory();
     this.clock = clock;
-    MetadataLogReader.Contents found = MetadataLogReader.scan(directory, reader);
+
     state = found.log();
     quorumState = new QuorumStateFile(directory);
     ElectionState stored = quorumState.read();
@@ -76,6 +74,11 @@ final class MetadataLog implements RaftStorage {
     if (found.stale()) {
       DurableFileOps.delete(directory.resolve(LeaderEpochFileCache.FILE));
       found.segments().forEach(DurableFileOps::delete);
+    } else if (found.holePosition() >= 0) {
+      Path last = found.segments().get(found.segments().size() - 1);
+      try (AppendOnlyFile segment = AppendOnlyFile.open(last, MetadataLogReader.sizeOf(last))) {
+        segment.truncate(found.holePosition());
+      }
     }
     snapshots = new SnapshotStore(directory, found.snapshots());
     snapshots.deleteBefore(state.start());
@@ -186,6 +189,19 @@ final class MetadataLog implements RaftStorage {
     deleteSegments();
   }
 
+  /** Returns where the log ends after the disk was full, which rolls back the unwritten batches. */
+  long endAfterFullDisk() {
+    try {
+      // Also drops the epoch of a leader whose first batch was not written.
+      log.truncateTo(Long.MAX_VALUE, clock.wallClockMs());
+    } catch (StorageException e) {
+      if (!e.isFull()) {
+        throw e;
+      }
+    }
+    return log.logEndOffset();
+  }
+
   private void deleteSegments() {
     // Every read is a copy, so no reader holds a removed segment.
     deletions.deleteDue(Long.MAX_VALUE);
@@ -242,9 +258,17 @@ final class MetadataLog implements RaftStorage {
   public @Nullable Membership installSnapshot(OffsetAndEpoch snapshot) {
     Membership membership = snapshots.finishDownload(snapshot);
     if (membership != null) {
-      log.truncateFullyAndStartAt(snapshot.offset(), clock.wallClockMs());
-      deleteSegments();
-      snapshots.deleteBefore(snapshot);
+      try {
+        // Epochs without segments would look like a loss of data after a crash.
+        DurableFileOps.delete(directory.resolve(LeaderEpochFileCache.FILE));
+        log.truncateFullyAndStartAt(snapshot.offset(), clock.wallClockMs());
+        deleteSegments();
+        snapshots.deleteBefore(snapshot);
+      } catch (StorageException e) {
+        // Not even a full disk can be waited out halfway through. A restart completes the step.
+        throw StorageException.invalidState(
+            directory, "cannot install a snapshot: " + e.getMessage());
+      }
     }
     return membership;
   }
@@ -257,15 +281,15 @@ final class MetadataLog implements RaftStorage {
       snapshots.deleteBefore(state.start());
       return;
     }
-    fsync();
     state.onSnapshot(snapshot);
+    fsync();
     long nowMs = clock.wallClockMs();
     for (OffsetAndEpoch next;
         (next = snapshots.secondOldest()) != null && isOverRetention(nowMs); ) {
+      state.advanceStart(next);
       log.updateHighWatermark(next.offset());
       log.advanceLogStartOffset(next.offset(), nowMs);
       deleteSegments();
-      state.advanceStart(next);
       snapshots.deleteBefore(next);
     }
   }
@@ -297,6 +321,11 @@ final class MetadataLog implements RaftStorage {
       snapshots.abandonDownload();
       if (!failed) {
         log.flushForClose();
+      }
+    } catch (StorageException e) {
+      // What was acknowledged is on disk, and the next start rebuilds the rest.
+      if (!e.isFull()) {
+        throw e;
       }
     } finally {
       log.closeWithoutFlush();

@@ -12,7 +12,6 @@ import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -20,34 +19,35 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads and verifies {@code __cluster_metadata-0} without changing it.
  *
  * <p>It stops quietly at a torn tail. Unlike the recovery of a topic's partition, it takes no hole
- * for a power loss, because a controller has fsynced and promised everything before its last write.
+ * in a controller's log for a power loss, because everything before the last write was fsynced and
+ * promised. A broker does not fsync its copy, so that may end at any damage in its last segment.
  */
 public final class MetadataLogReader {
-  /** Checks the files and nothing else. */
-  static final RaftReader NO_READER =
-      new RaftReader() {
-        @Override
-        public void onSnapshot(OffsetAndEpoch end, Iterator<byte[]> values) {}
-
-        @Override
-        public void onCommit(RaftBatch batch) {}
-      };
+  private static final Logger LOG = LoggerFactory.getLogger(MetadataLogReader.class);
 
   /**
    * What the directory holds.
    *
    * @param stale whether the segments do not continue the latest snapshot and must be deleted, as
    *     after a crash while the leader's snapshot was installed
+   * @param holePosition where a broker's last segment must be cut although batches follow, or -1
    */
-  record Contents(
-      LogState log, NavigableSet<OffsetAndEpoch> snapshots, List<Path> segments, boolean stale) {}
+  public record Contents(
+      LogState log,
+      NavigableSet<OffsetAndEpoch> snapshots,
+      List<Path> segments,
+      boolean stale,
+      long holePosition) {}
 
   private final Path directory;
+  private final boolean isController;
   private final RaftReader reader;
   private final TreeSet<OffsetAndEpoch> snapshots = new TreeSet<>();
   private final TreeMap<Long, Path> segments = new TreeMap<>();
@@ -57,8 +57,10 @@ public final class MetadataLogReader {
   private long nextOffset = -1;
   private int lastEpoch;
   private boolean stale;
+  private long holePosition = -1;
 
-  private MetadataLogReader(Path directory, RaftReader reader) {
+  private MetadataLogReader(Path directory, boolean isController, RaftReader reader) {
+    this.isController = isController;
     this.directory = directory;
     this.reader = reader;
   }
@@ -69,12 +71,17 @@ public final class MetadataLogReader {
    * @param logDir {@code metadata.log.dir}
    * @throws StorageException if a file is damaged; the message names it and the remedy
    */
-  public static void read(Path logDir, RaftReader reader) {
-    scan(logDir.resolve(SnapshotFile.DIRECTORY), reader);
+  public static Contents read(Path logDir, boolean isController, RaftReader reader) {
+    return new MetadataLogReader(logDir.resolve(SnapshotFile.DIRECTORY), isController, reader)
+        .scan();
   }
 
-  static Contents scan(Path directory, RaftReader reader) {
-    return new MetadataLogReader(directory, reader).scan();
+  static long sizeOf(Path file) {
+    try {
+      return Files.size(file);
+    } catch (IOException e) {
+      throw StorageException.failed("read the size of", file, e);
+    }
   }
 
   static List<Path> list(Path directory) {
@@ -111,7 +118,7 @@ public final class MetadataLogReader {
     if (stale || segments.isEmpty()) {
       log = new LogState(snapshot, snapshot, membership);
     }
-    return new Contents(log, snapshots, List.copyOf(segments.values()), stale);
+    return new Contents(log, snapshots, List.copyOf(segments.values()), stale, holePosition);
   }
 
   private void readSnapshot(OffsetAndEpoch end) {
@@ -142,7 +149,7 @@ public final class MetadataLogReader {
 
   private void readSegment(Path file, long baseOffset) {
     if (baseOffset != nextOffset) {
-      if (baseOffset < nextOffset && file.toFile().length() == 0) {
+      if (baseOffset < nextOffset && sizeOf(file) == 0) {
         // A roll that failed, which recovery deletes.
         return;
       }
@@ -159,9 +166,17 @@ public final class MetadataLogReader {
           position = batches.position();
         }
       } catch (InvalidRecordException e) {
-        if (batches.hasLaterBatch(nextOffset)
-            || segments.tailMap(baseOffset, false).values().stream()
-                .anyMatch(later -> later.toFile().length() > 0)) {
+        boolean torn = !batches.hasLaterBatch(nextOffset);
+        if (!torn && !isController && baseOffset == segments.lastKey()) {
+          LOG.warn(
+              "This broker's copy of the metadata log is damaged, so the rest of it is fetched again"
+                  + " file={} position={} problem=\"{}\"",
+              file,
+              position,
+              e.getMessage());
+          holePosition = position;
+        } else if (!torn
+            || segments.tailMap(baseOffset, false).values().stream().anyMatch(s -> sizeOf(s) > 0)) {
           throw damaged(file, position, String.valueOf(e.getMessage()));
         }
       }

@@ -51,6 +51,11 @@ public final class SnapshotFile {
     return directory.resolve(pad(end.offset(), 20) + "-" + pad(end.epoch(), 10) + ".checkpoint");
   }
 
+  /** Returns the name that a snapshot has until it is complete. */
+  static Path unfinished(Path file) {
+    return file.resolveSibling(file.getFileName() + UNFINISHED_SUFFIX);
+  }
+
   private static String pad(long number, int digits) {
     String text = Long.toString(number);
     return "0".repeat(digits - text.length()) + text;
@@ -70,7 +75,7 @@ public final class SnapshotFile {
    * @param epoch the epoch of the snapshot's last record; 0 when formatting
    */
   public static void write(Path file, int epoch, Header header, Iterable<byte[]> values) {
-    Path unfinished = file.resolveSibling(file.getFileName() + UNFINISHED_SUFFIX);
+    Path unfinished = unfinished(file);
     DurableFileOps.delete(unfinished);
     try (AppendOnlyFile out = AppendOnlyFile.create(unfinished)) {
       long nowMs = System.currentTimeMillis();

@@ -8,7 +8,9 @@ import io.castellan.server.storage.PositionalFileReader;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.NavigableSet;
 import java.util.Objects;
@@ -41,8 +43,8 @@ final class SnapshotStore {
 
   /** Returns the size in bytes, or -1 if there is no such snapshot. */
   long size(OffsetAndEpoch snapshot) {
-    long size = snapshots.contains(snapshot) ? path(snapshot).toFile().length() : 0;
-    return size > 0 ? size : -1;
+    Path file = path(snapshot);
+    return snapshots.contains(snapshot) && Files.exists(file) ? MetadataLogReader.sizeOf(file) : -1;
   }
 
   long totalBytes() {
@@ -50,7 +52,12 @@ final class SnapshotStore {
   }
 
   long oldestWriteMs() {
-    return path(snapshots.first()).toFile().lastModified();
+    try {
+      return Files.getLastModifiedTime(path(snapshots.first())).toMillis();
+    } catch (IOException e) {
+      // Somebody has deleted it, so it is as good as expired.
+      return 0;
+    }
   }
 
   @Nullable OffsetAndEpoch secondOldest() {
@@ -68,7 +75,7 @@ final class SnapshotStore {
   void download(OffsetAndEpoch snapshot, long position, ByteBuf bytes) {
     if (position == 0) {
       abandonDownload();
-      download = AppendOnlyFile.create(Path.of(path(snapshot) + SnapshotFile.UNFINISHED_SUFFIX));
+      download = AppendOnlyFile.create(SnapshotFile.unfinished(path(snapshot)));
     }
     Objects.requireNonNull(download).append(bytes);
   }

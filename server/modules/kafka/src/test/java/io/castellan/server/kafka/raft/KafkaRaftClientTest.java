@@ -27,7 +27,9 @@ import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.simulation.files.FaultyDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -51,7 +53,7 @@ class KafkaRaftClientTest {
   private static final String LISTENER = "CONTROLLER";
   private static final int BROKER = 9;
 
-  private final Path root;
+  private Path root;
   private final NettyTransport transport = NettyTransport.open("raft-test", 1);
   private final Map<Integer, HostPort> addresses = new TreeMap<>();
   private final Map<Integer, TestReplica> running = new TreeMap<>();
@@ -60,6 +62,7 @@ class KafkaRaftClientTest {
   private String clusterId = "cluster-a";
   private boolean dynamic;
   private int oldNode;
+  private int electionTimeoutMs = 5000;
 
   KafkaRaftClientTest(@TempDir Path root) {
     this.root = root;
@@ -140,10 +143,41 @@ class KafkaRaftClientTest {
     assertTrue(replica(1).client.voters().contains(key(1)));
     assertFalse(replica(1).client.voters().contains(new ReplicaKey(1, new Uuid(5, 5))));
 
+    MetricRegistry registry = new MetricRegistry();
+    replica(1).client.declareMetrics(registry);
+    Map<String, Object> metrics = new TreeMap<>();
+    registry
+        .read()
+        .families()
+        .forEach(f -> metrics.put(f.descriptor().name(), f.samples().get(0).value()));
+    assertEquals("leader", metrics.get("current-state"));
+    assertEquals(4.0, metrics.get("log-end-offset"));
+    assertTrue(
+        metrics.get("commit-latency-max") instanceof Double ms && ms >= 0, metrics::toString);
+
     replica(1).append(TestReplica.POISON);
     assertEquals(TestReplica.POISON, failure(1).getMessage());
     assertEquals(RaftClient.NOT_LEADER, replica(1).append("b"));
     assertEquals(List.of("a"), replica(1).values);
+  }
+
+  @Test
+  void aLeaderWhoseDiskIsFullResignsAndLeadsAgainWhenThereIsRoom() throws IOException {
+    FaultyDisk disk = FaultyDisk.over(root);
+    root = disk.root();
+    electionTimeoutMs = 10;
+    addresses.keySet().retainAll(Set.of(1));
+    start(1);
+    write("a");
+    disk.setFreeSpace(20);
+    replica(1).append("lost");
+    await("it has failed to stand again", () -> replica(1).leader.epoch() > 1);
+    assertFalse(replica(1).leads());
+    disk.heal();
+    write("b");
+    stop(1);
+    start(1);
+    write("c");
   }
 
   @Test
@@ -188,7 +222,7 @@ class KafkaRaftClientTest {
               dynamic ? Map.of() : addresses,
               dynamic ? List.copyOf(addresses.values()) : List.of(),
               dynamic,
-              5000,
+              electionTimeoutMs,
               200,
               20_000,
               20_000,

@@ -20,6 +20,8 @@ import io.castellan.server.kafka.raft.core.RaftBatch;
 import io.castellan.server.kafka.raft.core.ReplicaKey;
 import io.castellan.server.kafka.raft.core.VoterSet;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.simulation.files.FaultyDisk;
+import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
@@ -29,6 +31,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,6 +45,7 @@ class MetadataLogTest {
   private final Path root;
   private final Path directory;
   private int voters = 3;
+  private boolean isController = true;
 
   MetadataLogTest(@TempDir Path root) {
     this.root = root;
@@ -55,6 +59,10 @@ class MetadataLogTest {
   }
 
   private MetadataLog open() {
+    return open(root);
+  }
+
+  private MetadataLog open(Path logDir) {
     Map<Integer, HostPort> addresses = new TreeMap<>();
     for (int id = 1; id <= voters; id++) {
       addresses.put(id, new HostPort("node", id));
@@ -64,7 +72,7 @@ class MetadataLogTest {
             "c",
             ReplicaKey.of(1),
             "C",
-            Map.of("C", new HostPort("node", 1)),
+            isController ? Map.of("C", new HostPort("node", 1)) : Map.of(),
             addresses,
             List.of(),
             false,
@@ -73,11 +81,10 @@ class MetadataLogTest {
             1,
             1,
             1);
-    return new MetadataLog(
+    RaftConfig config =
         new RaftConfig(
-            quorum, root, BATCHES_PER_SEGMENT * BATCH_BYTES, Long.MAX_VALUE, -1, -1, 1, 0),
-        Clock.SYSTEM,
-        MetadataLogReader.NO_READER);
+            quorum, logDir, BATCHES_PER_SEGMENT * BATCH_BYTES, Long.MAX_VALUE, 0, -1, 1, 0);
+    return new MetadataLog(config, TestReplica.read(config), Clock.SYSTEM);
   }
 
   /** Leaves a killed voter's log of 25 records in three segments. Epoch 2 starts at offset 22. */
@@ -154,10 +161,60 @@ class MetadataLogTest {
   }
 
   @Test
-  void aHoleBeforeTheTailIsNotTakenForAPowerLoss() throws IOException {
+  void onlyABrokerTakesAHoleForAPowerLoss() throws IOException {
     writeLog();
     overwrite(segment(20), 0, 4096, 0);
     assertRefused(segment(20), "move " + directory);
+    isController = false;
+    assertOpens(20, 1, DataLoss.NONE);
+  }
+
+  /** No crash may look like damage or like a loss of data, or take back what was fsynced. */
+  @Test
+  @Tag("slow")
+  void opensAfterACrashAtAnyPoint() throws IOException {
+    writeLog();
+    Path scratch = Files.createDirectory(root.resolve("scratch"));
+    OffsetAndEpoch fetched = new OffsetAndEpoch(90, 4);
+    Path source = scratch.resolve("snapshot");
+    SnapshotFile.write(source, 4, SnapshotFile.Header.STATIC, List.of());
+    Path real = Files.createDirectory(root.resolve("disk"));
+    Files.move(directory, real.resolve(SnapshotFile.DIRECTORY));
+    FaultyDisk disk = FaultyDisk.over(real);
+    TreeMap<Integer, Long> durable = new TreeMap<>(Map.of(0, 22L));
+
+    MetadataLog log = open(disk.root());
+    log.truncate(22);
+    for (long offset = 22; offset < 33; offset++) {
+      log.append(batch(offset, 3).encode());
+      log.flush();
+      durable.put(disk.journal().now(), offset + 1);
+    }
+    for (OffsetAndEpoch end : List.of(new OffsetAndEpoch(12, 1), new OffsetAndEpoch(21, 1))) {
+      Path file = SnapshotFile.path(disk.root().resolve(SnapshotFile.DIRECTORY), end);
+      SnapshotFile.write(file, 1, SnapshotFile.Header.STATIC, List.of());
+      log.addSnapshot(end);
+    }
+    log.writeSnapshot(fetched, 0, Unpooled.wrappedBuffer(Files.readAllBytes(source)));
+    assertEquals(Membership.STATIC, log.installSnapshot(fetched));
+    durable.put(disk.journal().now(), 90L);
+    log.close(false);
+
+    PostCrashDiskStateGenerator crashes = new PostCrashDiskStateGenerator(disk.journal());
+    for (int point = disk.journal().beginning(); point <= disk.journal().now(); point++) {
+      crashes.advanceTo(point);
+      Path after = Files.createDirectory(scratch.resolve("at-" + point));
+      if (point % 2 == 0) {
+        crashes.afterKill(after);
+      } else {
+        crashes.afterPowerLoss(point, after);
+      }
+      MetadataLog reopened = open(after);
+      reopened.close(true);
+      assertTrue(
+          reopened.state().end().offset() >= durable.floorEntry(point).getValue(), "at " + point);
+      assertEquals(DataLoss.NONE, reopened.dataLoss(), "at " + point);
+    }
   }
 
   @Test

@@ -58,6 +58,7 @@ final class TestReplica implements RaftListener, AutoCloseable {
     client =
         KafkaRaftClient.open(
             config,
+            read(config),
             lane,
             (address, clientConfig) ->
                 new BrokerClient(
@@ -89,6 +90,20 @@ final class TestReplica implements RaftListener, AutoCloseable {
     if (listener != null) {
       listener.accept();
     }
+  }
+
+  /** Verifies a replica's files. */
+  static MetadataLogReader.Contents read(RaftConfig config) {
+    return MetadataLogReader.read(
+        config.logDir(),
+        config.quorum().isController(),
+        new RaftReader() {
+          @Override
+          public void onSnapshot(OffsetAndEpoch end, Iterator<byte[]> values) {}
+
+          @Override
+          public void onCommit(RaftBatch batch) {}
+        });
   }
 
   private KafkaApiHandlerRegistry handlers(boolean oldApis) {

@@ -136,9 +136,9 @@ final class Fetcher {
       truncate(diverging.end());
     } else if (body instanceof RaftResponse.Snapshot named) {
       LOG.info(
-          "Fetching a snapshot, because the leader's log starts after this node's snapshot={}"
-              + " logEndOffset={}",
-          named.end(),
+          "Fetching a snapshot, because the leader's log starts after this node's"
+              + " snapshotOffset={} logEndOffset={}",
+          named.end().offset(),
           node.log.end().offset());
       snapshot = named.end();
       snapshotPosition = 0;

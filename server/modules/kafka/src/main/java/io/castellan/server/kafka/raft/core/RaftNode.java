@@ -50,6 +50,7 @@ public final class RaftNode {
   private long highWatermark = -1;
   private long committedOffset;
   private boolean stopping;
+  private long resumeMs;
 
   /** How many of the voters that were told of this node's resignation may still elect another. */
   private int successors;
@@ -240,6 +241,9 @@ public final class RaftNode {
    */
   public long poll(long now) {
     nowMs = now;
+    if (now < resumeMs) {
+      return resumeMs;
+    }
     long nextMs = rejoin.poll();
     if (leader == null) {
       elector.poll();
@@ -262,6 +266,25 @@ public final class RaftNode {
     if (epoch == state.epoch()) {
       resign("it was asked to");
     }
+  }
+
+  /**
+   * Recovers from a write that found the disk full, in whichever call. The node resigns and tries
+   * again later, like one that has crashed and lost what it had not fsynced.
+   *
+   * @param endOffset where the storage's log ends now
+   */
+  public void onDiskFull(long endOffset, long now) {
+    nowMs = now;
+    resumeMs = now + config.electionTimeoutMs();
+    if (endOffset < log.end().offset()) {
+      log.truncate(endOffset);
+      committedOffset = Math.min(committedOffset, endOffset);
+    }
+    resign("its disk is full");
+    elector.onResigned();
+    fetcher.reset();
+    rejoin.reset();
   }
 
   /** Resigns, and never stands again. The node still votes, to help its successor. */

@@ -75,6 +75,11 @@ final class Rejoin {
     return false;
   }
 
+  /** Forgets the questions in flight, one of which may not have been sent. */
+  void reset() {
+    askMs.clear();
+  }
+
   void onClusterSeen() {
     clusterSeen = true;
   }
@@ -96,7 +101,6 @@ final class Rejoin {
     long answers = node.otherVoters().stream().filter(v -> answered.contains(v.id())).count();
     if (!node.isVoter()
         || answers > Math.min(voters.size() - voters.majority(), voters.size() - 2)) {
-      confirmed = true;
       if (loss == DataLoss.VOTE || !node.isVoter()) {
         if (node.isVoter() && node.election().leaderId() == LeaderAndEpoch.NONE) {
           // It may have voted in this epoch, but in no later one.
@@ -104,6 +108,7 @@ final class Rejoin {
         }
         finish();
       }
+      confirmed = true;
       return RaftNode.NEVER;
     }
     long nextMs = RaftNode.NEVER;

@@ -64,7 +64,7 @@ class RaftSimulationTest {
         violation::getMessage);
   }
 
-  static final class Run {
+  private static final class Run {
     private final Scenario scenario;
     private final boolean detectsLoss;
     private final SimulatedQuorum quorum;
@@ -151,7 +151,7 @@ class RaftSimulationTest {
     private void injectFault() {
       Member leader = quorum.leader();
       Member member = leader != null && sim.chance(0.4) ? leader : anyMember();
-      switch (sim.random().nextInt(12)) {
+      switch (sim.random().nextInt(13)) {
         case 0 -> member.kill();
         case 1 -> member.crashAtNextFsync = true;
         case 2 -> quorum.isolate(member.id);
@@ -159,7 +159,8 @@ class RaftSimulationTest {
         case 4 -> member.run(node -> node.resign(node.epoch(), sim.nowMs()));
         case 5 -> member.run(node -> takeSnapshot(node, member.disk));
         case 6 -> loseData(member);
-        case 7, 8 -> quorum.cut.clear();
+        case 7 -> member.diskFullUntilMs = sim.nowMs() + sim.between(1, 3000);
+        case 8, 9 -> quorum.cut.clear();
         default ->
             quorum.members.values().stream().filter(m -> m.id != replacing).forEach(Member::start);
       }

@@ -33,6 +33,11 @@ final class SimulatedQuorum {
     private static final long serialVersionUID = 1L;
   }
 
+  /** Thrown by a disk that is full. */
+  private static final class DiskFull extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+  }
+
   /** A host, whose port is its node id. */
   final class Member {
     final int id;
@@ -44,6 +49,7 @@ final class SimulatedQuorum {
     boolean lacksPreVote;
 
     boolean crashAtNextFsync;
+    long diskFullUntilMs;
 
     /** Fail the requests that this process has received and not answered. */
     private final List<Runnable> resets = new ArrayList<>();
@@ -70,6 +76,9 @@ final class SimulatedQuorum {
           () -> {
             if (crashAtNextFsync) {
               throw new Crash();
+            }
+            if (sim.nowMs() < diskFullUntilMs) {
+              throw new DiskFull();
             }
           };
       RaftNode[] self = new RaftNode[1];
@@ -158,6 +167,10 @@ final class SimulatedQuorum {
         invariants.check(key, current, disk);
       } catch (Crash e) {
         kill();
+      } catch (DiskFull e) {
+        sim.trace(id + " finds its disk full");
+        disk.crash(sim.random().nextInt(3));
+        run(full -> full.onDiskFull(disk.recover().end().offset(), sim.nowMs()));
       }
     }
 
