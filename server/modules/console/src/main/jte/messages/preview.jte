@@ -8,8 +8,11 @@
 @elseif(data.sizeBytes() == 0 && !data.isDecoded())
   <span class="muted">empty</span>
 @else
-  <div class="mono message-preview ${data.format() == KeyValueDisplayFormat.JSON ? "indented" : ""}">${data.inline()}</div>
   !{var decoding = data.decoding();}
+  @if(data.isDecoded() && decoding.schemaId() != null && !decoding.schemaMissing())
+    <span class="badge message-type" title="Schema id ${decoding.schemaId()}">${decoding.format()}</span>
+  @endif
+  <div class="mono message-preview ${data.format() == KeyValueDisplayFormat.JSON ? "indented" : data.isDecoded() ? "decoded" : ""}">${data.inline()}</div>
   @if(decoding == null)
     @if(data.binary())<span class="badge">Binary</span>@endif
   @else
@@ -18,8 +21,6 @@
       <span class="badge warning" title="${decoding.problem()}">${decoding.schemaId() == null ? "Schema" : "Schema " + decoding.schemaId()} not available</span>
     @elseif(decoding.problem() != null)
       <div class="message-problem">@if(decoding.schemaId() != null)<span class="badge warning">Schema ${decoding.schemaId()}</span> @endif${decoding.problem()}</div>
-    @elseif(decoding.schemaId() != null)
-      <span class="badge" title="Schema id ${decoding.schemaId()}">${decoding.format()}</span>
     @endif
   @endif
   @if(data.truncated())<span class="badge">${bytes((long) data.sizeBytes())}</span>@endif

@@ -316,6 +316,25 @@ class DecodedRecordsTest {
     }
   }
 
+  @Test
+  @Tag("slow")
+  void consoleWithoutARegistryShowsTheIdAndWhatIsReadable() throws Exception {
+    create("unknown", 1);
+    send("unknown", framed(5, "0008960112024f4b"));
+    try (ConsoleServer server = standalone("", false)) {
+      WebConsoleTestClient client = adminOf(server);
+      JsonNode value = client.api("/topics/unknown/messages").at("/messages/0/value");
+      assertEquals(5, value.at("/decoding/schemaId").asInt());
+      assertEquals("{\"1\":150,\"2\":\"OK\"}", value.get("text").asText());
+      // A guess must not replace the bytes in an export.
+      client
+          .get("/api/v1/topics/unknown/messages/export/csv?decode=true")
+          .expectText("0008960112024f4b")
+          .expectText("No schema registry");
+      client.get("/api/v1/schemas").expect(404).expectText("castellan.console.schema.registry.url");
+    }
+  }
+
   private ConsoleServer standalone(String registryUrl, boolean forwardLogin) throws IOException {
     Path config =
         Files.write(

@@ -251,14 +251,14 @@ final class InternalRecords {
   private static Type typeOf(String topic, ByteBuf key) {
     Type type = TYPES.getOrDefault(topic, Map.of()).get(prefix(key));
     if (type == null) {
-      throw new InvalidDataException("record type " + prefix(key) + " is not known");
+      throw new InvalidDataException("Record type " + prefix(key) + " is not known");
     }
     return type;
   }
 
   private static int prefix(ByteBuf bytes) {
     if (bytes.readableBytes() < Short.BYTES) {
-      throw new InvalidDataException("it is too short for a record type or version");
+      throw new InvalidDataException("It is too short for a record type or version");
     }
     return bytes.getShort(bytes.readerIndex());
   }

@@ -222,7 +222,7 @@ final class RecordDecoder {
       String text = timer.run(() -> write(reader.get()));
       return Decoded.of(format, text, schemaId);
     } catch (InvalidDataException e) {
-      return Decoded.failed(schemaId, "It cannot be read as " + format + ": " + e.getMessage());
+      return Decoded.failed(schemaId, "It cannot be read as " + format + ". " + e.getMessage());
     }
   }
 

@@ -270,7 +270,7 @@ final class RecordProducer {
       return Framing.frame(id, registry.schema(id).encode(json, message));
     } catch (InvalidDataException e) {
       throw ConsoleException.badRequest(
-          "The " + field + " does not match schema " + id + ": " + e.getMessage());
+          "The " + field + " does not match schema " + id + ". " + e.getMessage());
     }
   }
 }
