@@ -134,7 +134,8 @@ class ContainerImageScriptsTest {
   @CsvSource({
     "in sync, true, true",
     "the broker is not back in the ISR of t-0, true, false",
-    "ZooKeeper has no quorum, false, false"
+    "ZooKeeper has no quorum, false, false",
+    "the controller quorum has no leader, false, false"
   })
   void healthCheckFollowsTheServersStatus(String status, boolean ready, boolean inSync)
       throws IOException {
