@@ -6,6 +6,7 @@ import io.castellan.server.config.env.ServerConfigFromEnvVars;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.kraft.StorageTool;
 import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.migrate.MigrateTool;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
@@ -15,8 +16,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The main class of {@code castellan lag} and {@code kafka-storage.sh}. The first argument selects
- * the tool, and the process exits with the tool's exit code.
+ * The main class of {@code castellan lag}, {@code castellan migrate} and {@code kafka-storage.sh}.
+ * The first argument selects the tool, and the process exits with the tool's exit code.
  */
 public final class KafkaTools {
   private static final int EXIT_USAGE = 2;
@@ -35,10 +36,12 @@ public final class KafkaTools {
       exitCode = ConsumerLagTool.run(toolArgs, out, err);
     } else if (tool.equals("storage")) {
       exitCode = StorageTool.run(toolArgs, out, err);
+    } else if (tool.equals("migrate")) {
+      exitCode = MigrateTool.run(toolArgs, System.getenv(), out, err);
     } else if (tool.equals("env-config")) {
       exitCode = printBrokerConfig(out, err);
     } else {
-      err.println("Unknown tool: " + tool + ". The tools are lag and storage");
+      err.println("Unknown tool: " + tool + ". The tools are lag, migrate and storage");
     }
     out.flush();
     err.flush();

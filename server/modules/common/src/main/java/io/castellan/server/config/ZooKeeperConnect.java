@@ -34,7 +34,12 @@ public record ZooKeeperConnect(
    */
   private static final int DEFAULT_MAX_IN_FLIGHT = 250;
 
-  static ZooKeeperConnect of(Settings settings) {
+  /**
+   * Reads the {@code zookeeper.*} keys.
+   *
+   * @throws ConfigException with a one-line message that names the key
+   */
+  public static ZooKeeperConnect of(Settings settings) {
     String connect = settings.getString("zookeeper.connect");
     if (connect == null || connect.isEmpty()) {
       throw new ConfigException(

@@ -56,7 +56,7 @@ public record DynamicConfigPasswordCipher(
    * Returns whether a key holds a password. Keys are matched by suffix, as in Apache Kafka, so a
    * password with a missing or wrong listener prefix is still encrypted.
    */
-  private boolean isPassword(String name) {
+  public boolean isPassword(String name) {
     return !isPlain && NAMES.stream().anyMatch(name::endsWith);
   }
 

@@ -7,7 +7,7 @@ import java.util.regex.Pattern;
  * Resolves the backslashes in a variable. The original images copy values into a properties file as
  * they are, so compose files are written with that format's escapes.
  */
-final class PropertiesEscapes {
+public final class PropertiesEscapes {
   private static final Pattern ESCAPE =
       Pattern.compile("(?s)\\\\(u\\p{XDigit}{4}|(?:\\r\\n?|\\n)[ \\t\\f]*|.|\\z)");
 
@@ -54,7 +54,7 @@ final class PropertiesEscapes {
   }
 
   /** Escapes only what a properties file requires, so that scripts can edit the result. */
-  static String escape(String value) {
+  public static String escape(String value) {
     StringBuilder text = new StringBuilder(value.startsWith(" ") ? "\\" : "");
     for (int i = 0; i < value.length(); i++) {
       char c = value.charAt(i);

@@ -31,7 +31,7 @@ public record KraftDataDirectoryContents(
    * directory. The name does not have the topic-partition form, so it is not mistaken for a
    * partition directory.
    */
-  private static final String ENSEMBLE_DIR = "castellan-metadata";
+  public static final String ENSEMBLE_DIR = "castellan-metadata";
 
   private static final String ZOOKEEPER_MODE_VERSION = "0";
   private static final String MIGRATING_VERSION = "migrating";

@@ -46,10 +46,14 @@ public record KraftMetaProperties(Map<String, String> entries) {
    * @throws IOException if it cannot be read
    */
   public static KraftMetaProperties read(Path directory) throws IOException {
+    return readFile(directory.resolve(FILE));
+  }
+
+  /** Reads a file of any name, as {@link #read} does. */
+  public static KraftMetaProperties readFile(Path file) throws IOException {
     Properties properties = new Properties();
     try {
-      properties.load(
-          new StringReader(Files.readString(directory.resolve(FILE), StandardCharsets.ISO_8859_1)));
+      properties.load(new StringReader(Files.readString(file, StandardCharsets.ISO_8859_1)));
     } catch (NoSuchFileException e) {
       return NONE;
     } catch (IllegalArgumentException e) {

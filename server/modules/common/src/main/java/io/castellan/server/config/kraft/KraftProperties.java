@@ -72,7 +72,8 @@ public record KraftProperties(
     return node;
   }
 
-  private static List<Path> directories(Settings settings) {
+  /** Returns the absolute paths of all data directories, the metadata directory first. */
+  public static List<Path> directories(Settings settings) {
     Set<Path> directories = new LinkedHashSet<>();
     String metadataDir = settings.getString("metadata.log.dir");
     if (metadataDir != null && !metadataDir.isEmpty()) {

@@ -146,6 +146,19 @@ public final class LeaderEpochFileCache {
     return new LeaderEpochFileCache(new CheckpointFile(directory.resolve(FILE)), List.of());
   }
 
+  /**
+   * Returns the latest epoch of a log that is not open, or {@link #UNDEFINED_EPOCH} if its
+   * checkpoint is missing or damaged. Changes no file.
+   */
+  public static int latestEpoch(Path directory) {
+    CheckpointFile checkpoint = new CheckpointFile(directory.resolve(FILE));
+    try {
+      return new LeaderEpochFileCache(checkpoint, read(checkpoint)).latestEpoch();
+    } catch (StorageException e) {
+      return UNDEFINED_EPOCH;
+    }
+  }
+
   private static List<Entry> read(CheckpointFile checkpoint) {
     Path path = checkpoint.path();
     List<String[]> lines = CheckpointFileFormat.read(checkpoint, 2);

@@ -10,6 +10,8 @@ import io.castellan.server.storage.StorageException;
 import io.castellan.server.zk.metrics.ZkSnapshotMetrics;
 import io.castellan.server.zk.metrics.ZooKeeperMetrics;
 import io.castellan.server.zk.pipeline.ZkTxnLogWriter;
+import io.castellan.server.zk.tree.DataTreeOptions;
+import io.castellan.server.zk.tree.ImmutableDataTree;
 import io.castellan.server.zk.tree.ZkSnapshotContents;
 import io.castellan.server.zk.tree.ZnodeTree;
 import io.castellan.zk.protocol.jute.JuteException;
@@ -98,6 +100,25 @@ public final class ZkDataDirectories implements AutoCloseable {
       locks.forEach(DirectoryLock::close);
       throw e;
     }
+  }
+
+  /**
+   * Returns the tree that a stopped server would recover. As at a start, a partly written last
+   * transaction is truncated.
+   *
+   * @throws StorageException if a Castellan server is using the data, or it is missing or corrupt
+   */
+  public static ImmutableDataTree read(Path dataDir, Path dataLogDir, boolean trustEmptySnapshot) {
+    ZnodeTree tree = new ZnodeTree(DataTreeOptions.DEFAULT);
+    DirectoryLock lock = DirectoryLock.acquire(dataDir, LOCK);
+    try (lock) {
+      new ZkDataRecovery(
+              ZkDataDirLayout.of(dataDir, dataLogDir),
+              new ZkRecoveryConfig(MAX_RECORD_BYTES, trustEmptySnapshot),
+              Clock.SYSTEM::nanoTime)
+          .recover(new DataTreeLoader(tree));
+    }
+    return tree.image();
   }
 
   private static void requireExists(Path directory) {

@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param topicPartition the partition of a live or future log; otherwise null, because other names
  *     may be truncated
  */
-record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartition) {
+public record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartition) {
   /** The kinds of subdirectory in a log directory. */
-  enum State {
+  public enum State {
     /** {@code topic-3}: a partition's current log. */
     LIVE,
     /** {@code topic-3.<32 hex>-delete}: a log that is being deleted. */
@@ -35,7 +35,8 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
       Pattern.compile("(\\S+)-(\\d+)\\.([0-9a-f]{32})-(delete|future|stray)");
   private static final Pattern PLAIN = Pattern.compile("(\\S+)-(\\d+)");
 
-  static PartitionDirectoryName parse(String name) {
+  /** Parses the name of a subdirectory. */
+  public static PartitionDirectoryName parse(String name) {
     Matcher suffixed = SUFFIXED.matcher(name);
     if (mayHaveSuffix(name) && suffixed.matches()) {
       return switch (suffixed.group(4)) {
@@ -71,7 +72,7 @@ record PartitionDirectoryName(State state, @Nullable TopicPartition topicPartiti
   }
 
   /** Returns the directory name of a log marked for deletion, truncating the topic name to fit. */
-  static String deleting(TopicPartition partition, UUID unique) {
+  public static String deleting(TopicPartition partition, UUID unique) {
     return withSuffix(partition, unique, "-delete");
   }
 

@@ -21,7 +21,8 @@ public record BrokerZnodeAclPolicy(boolean secured) {
   private static final List<Acl> WORLD_READABLE =
       List.of(new Acl(Permission.ALL, Id.AUTH), new Acl(Permission.READ.bit(), Id.ANYONE));
 
-  List<Acl> aclFor(String path) {
+  /** Returns the ACL for a new znode. */
+  public List<Acl> aclFor(String path) {
     if (!secured || path.equals(CONSUMERS_PATH)) {
       return Acl.OPEN;
     }
