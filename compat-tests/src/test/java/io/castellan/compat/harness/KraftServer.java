@@ -19,7 +19,7 @@ public enum KraftServer {
   }
 
   /** Starts the server in the directory of its server.properties. */
-  ServerProcess start(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
+  public ServerProcess start(Path properties, ReadinessProbe ready, List<String> jvmOptions) {
     ApacheRelease apache = apacheRelease();
     return apache == null
         ? CastellanProcessLauncher.kraft(properties, ready, jvmOptions)

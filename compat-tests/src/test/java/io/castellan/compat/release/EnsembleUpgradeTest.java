@@ -1,0 +1,67 @@
+package io.castellan.compat.release;
+
+import static io.castellan.compat.release.NodeProcesses.THREE;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.ProcessLeakCheck;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that a castellan-1 cluster of the second release keeps working as it is. */
+@ExtendWith(ProcessLeakCheck.class)
+class EnsembleUpgradeTest {
+  private static final NodeProcesses.Launcher CURRENT =
+      NodeProcesses.launcher(KraftServer.CASTELLAN);
+
+  @Test
+  void clusterIsUpgradedNodeByNodeAndEmptyNodesJoin(@TempDir Path directory) throws Exception {
+    try (NodeProcesses nodes = new NodeProcesses(directory);
+        ClusterContents contents = new ClusterContents(nodes.bootstrap());
+        Admin admin = contents.admin()) {
+      for (int id = 1; id <= 4; id++) {
+        nodes.configureWithRoles(id);
+      }
+      nodes.start(NodeProcesses.SECOND_RELEASE, THREE);
+      contents.write("before");
+      List<String> before = contents.read();
+
+      for (int id : THREE) {
+        nodes.stop(id);
+        nodes.start(CURRENT, List.of(id));
+        ClusterContents.awaitInSync(admin);
+      }
+      assertIterableEquals(before, contents.read());
+
+      // A new broker, and a voter that has lost its disk.
+      nodes.stop(3);
+      Files.move(nodes.logs(3), directory.resolve("lost"));
+      nodes.start(CURRENT, List.of(3, 4));
+      assertIterableEquals(before, contents.read());
+      Await.until(
+          "four brokers",
+          Await.scaledTimeout(30),
+          () -> admin.describeCluster().nodes().get().size() == 4);
+      admin.createTopics(List.of(new NewTopic("everywhere", 1, (short) 4))).all().get();
+      for (int id = 1; id <= 4; id++) {
+        Path logs = nodes.logs(id);
+        Await.until(
+            "the new topic in " + logs,
+            Await.scaledTimeout(30),
+            () -> Files.exists(logs.resolve("everywhere-0")));
+        assertTrue(
+            Files.readAllLines(logs.resolve("meta.properties")).contains("version=castellan-1"));
+        assertFalse(Files.exists(logs.resolve("__cluster_metadata-0")));
+      }
+    }
+  }
+}
