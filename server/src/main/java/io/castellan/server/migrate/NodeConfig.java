@@ -103,6 +103,16 @@ record NodeConfig(
     replaced.write(ByteBuffer.wrap(text));
   }
 
+  /**
+   * Copies the file as it is now, because the operator may have changed it since the conversion.
+   */
+  Step keepCurrent() {
+    Path copy = Path.of(file + ".kraft");
+    return new Step(
+        "Copy " + file + " to " + copy,
+        () -> replace(copy, Files.readAllBytes(requireNonNull(file))));
+  }
+
   void restore() {
     Path target = requireNonNull(file);
     DurableFileOps.rename(backupOf(target), target);

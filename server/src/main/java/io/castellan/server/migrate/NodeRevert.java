@@ -31,6 +31,9 @@ final class NodeRevert {
         return steps;
       }
       steps.addAll(WriteBack.plan(node, exportZxid, notes));
+      if (node.config().rewritten()) {
+        steps.add(node.config().keepCurrent());
+      }
     }
     touched.forEach(directory -> steps.add(directory.fence()));
     List<Path> derived = logsWithDerivedIds(node);

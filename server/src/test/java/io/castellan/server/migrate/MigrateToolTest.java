@@ -411,6 +411,7 @@ class MigrateToolTest {
                 EntityConfigZnode.decode("", text("/config/brokers/1").getBytes(UTF_8)),
                 key -> {}));
     assertEquals("0", KraftMetaProperties.read(logs(2)).version());
+    assertTrue(Files.readAllLines(Path.of(second + ".kraft")).contains("process.roles=broker"));
     assertEquals(
         connect, BrokerConfig.load(second, List.of()).settings().getText("zookeeper.connect"));
   }
