@@ -152,13 +152,17 @@ final class ClusterContents implements AutoCloseable {
     Await.until(
         "all replicas to be in sync",
         Await.scaledTimeout(60),
-        () ->
-            topics(admin).stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .allMatch(
-                    partition ->
-                        partition.leader() != null
-                            && partition.isr().size() == partition.replicas().size()));
+        () -> {
+          // A ZooKeeper-mode broker learns of the brokers first, and reports no topics until later.
+          Collection<TopicDescription> topics = topics(admin);
+          return !topics.isEmpty()
+              && topics.stream()
+                  .flatMap(topic -> topic.partitions().stream())
+                  .allMatch(
+                      partition ->
+                          partition.leader() != null
+                              && partition.isr().size() == partition.replicas().size());
+        });
   }
 
   private static Collection<TopicDescription> topics(Admin admin) throws Exception {
