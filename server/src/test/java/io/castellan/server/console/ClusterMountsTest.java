@@ -110,6 +110,18 @@ class ClusterMountsTest {
   }
 
   @Test
+  void eachClusterAsksForAPasswordInItsOwnRealm() {
+    for (String name : List.of("prod", "view")) {
+      assertEquals(
+          "Basic realm=\"Castellan " + name + "\", charset=\"UTF-8\"",
+          client()
+              .get("/clusters/" + name + "/api/v1/topics")
+              .expect(401)
+              .header("WWW-Authenticate"));
+    }
+  }
+
+  @Test
   void connectNeedsClusterPermissionsAndItsOutageSpoilsNoOtherPage() {
     WebConsoleTestClient alice = client().withBasicAuth("alice", "alice-secret");
     WebConsoleTestClient admin = client().withBasicAuth("admin", "admin-secret");

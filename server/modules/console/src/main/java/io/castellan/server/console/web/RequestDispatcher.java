@@ -286,8 +286,13 @@ public final class RequestDispatcher {
           WebResponse.json(failure.status(), ApiJson.write(new ErrorResult(failure.getMessage())));
       // Omit WWW-Authenticate for browsers. It would open the browser's password prompt when a page
       // loads chart data from the API.
+      // A client repeats a password to every path of the same realm, so each cluster has its own.
+      String realm =
+          mount.clusters().isEmpty() || mount.path().isEmpty()
+              ? "Castellan"
+              : "Castellan " + config.clusterName();
       return needsLogin && request.http().header("Sec-Fetch-Mode") == null
-          ? response.header("WWW-Authenticate", "Basic realm=\"Castellan\", charset=\"UTF-8\"")
+          ? response.header("WWW-Authenticate", "Basic realm=\"" + realm + "\", charset=\"UTF-8\"")
           : response;
     }
     String template = request.isFromHtmx() ? "components/failure.jte" : "error.jte";
