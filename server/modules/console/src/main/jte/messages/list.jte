@@ -18,7 +18,7 @@
   <script src="${page.asset("messages.js")}" defer></script>
   <script src="${page.asset("messages-export.js")}" defer></script>
   @template.messages.selection(page = page, path = path, input = input, partitions = model.partitions())
-  <div id="message-warnings" class="alert warning" role="status" hidden="${model.warnings().isEmpty()}">@for(String warning : model.warnings())<div>${warning}</div>@endfor</div>
+  <div id="message-warnings" class="alert warning" role="status" hidden="${model.warnings().isEmpty()}">@for(String warning : model.warnings())<div data-lasting="${MessageBrowserPage.isLasting(warning) ? "true" : null}">${warning}</div>@endfor</div>
   <div id="message-unstable" class="alert accent" hidden="${model.progress().unstable() == 0}">
     An open transaction hides the last ${count(model.progress().unstable(), "offset")}, as it does from read_committed consumers.
   </div>

@@ -253,6 +253,25 @@ class DecodedRecordsTest {
   }
 
   @Test
+  void editFormKeepsAnEmptyKeyAndAValueWhoseSchemaIsInAHeader() throws Exception {
+    create("edited", 1);
+    int id = register("padded", "AVRO", "{\"type\":\"fixed\",\"name\":\"F\",\"size\":5}");
+    // The value looks like the id of another schema.
+    var record = new ProducerRecord<>("edited", new byte[0], framed(999_999, ""));
+    record.headers().add("__value_schema_id", framed(id, ""));
+    producer.send(record).get();
+
+    console
+        .get("/topics/edited/messages/new?partition=0&offset=0")
+        .expect(200)
+        .expectText("value=\"0x\"")
+        .expectText(">00 00 0f 42 3f</textarea>");
+    Map<String, Object> form = Map.of("key", "0x", "keyEncoding", "hex");
+    console.api("POST", "/topics/edited/messages", form).expect(200);
+    assertEquals(0, console.api("/topics/edited/messages/0/1").at("/key/sizeBytes").asInt(-1));
+  }
+
+  @Test
   void userSeesOnlyTheSchemasThatTheRegistryShowsThem() throws Exception {
     create("shared", 1);
     send("shared", framed(avroId, FAILED_ORDER));
@@ -295,6 +314,11 @@ class DecodedRecordsTest {
         assertEquals(avroId, page.at("/messages/0/value/decoding/schemaId").asInt());
         assertTrue(page.at("/warnings/0").asText().contains("no complete response"));
       }
+      new WebConsoleTestClient(server.address().getPort())
+          .logIn("admin", "admin-secret")
+          .get("/topics/orders/messages")
+          .expect(200)
+          .expectText("data-lasting=\"true\"");
       client.get("/api/v1/schemas").expect(503);
       client.api("/topics/orders");
       assertEquals(List.of(BlockingHttpClient.basic("user:pass")), authorizations);

@@ -25,6 +25,10 @@ final class ExactKey {
   private final String text;
   private final KeyValueDisplayFormat format;
   private final ByteBuf bytes;
+
+  /** The bytes that the text spells, because a binary key is shown as hex in most formats. */
+  private final @Nullable ByteBuf binary;
+
   private final Set<String> decodedForms = new HashSet<>();
 
   ExactKey(String text, KeyValueDisplayFormat format) {
@@ -33,6 +37,13 @@ final class ExactKey {
     FieldEncoding encoding =
         format == KeyValueDisplayFormat.HEX ? FieldEncoding.HEX : FieldEncoding.TEXT;
     bytes = Unpooled.wrappedBuffer(encoding.encode("The exact key", text));
+    byte[] spelled = format.isRaw() ? null : FieldEncoding.HEX.tryEncode(text);
+    var field =
+        spelled == null || format.fits(spelled.length)
+            ? null
+            : new ScanEntry.Field(Unpooled.wrappedBuffer(spelled), spelled.length);
+    binary =
+        field == null || RecordFieldDisplayText.decodeText(field) != null ? null : field.prefix();
     decodedForms.add(format == KeyValueDisplayFormat.UUID ? text.toLowerCase(Locale.ROOT) : text);
     decodedForms.add(ApiJson.write(text));
     decodedForms.add(JsonIndenter.compact(text));
@@ -40,7 +51,7 @@ final class ExactKey {
 
   boolean matches(Candidate record) {
     ByteBuf key = record.key().bytes();
-    if (key == null || key.equals(bytes)) {
+    if (key == null || key.equals(bytes) || key.equals(binary)) {
       return key != null;
     }
     String decoded = record.key().decoded();

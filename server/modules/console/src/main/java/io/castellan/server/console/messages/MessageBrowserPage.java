@@ -33,6 +33,11 @@ public record MessageBrowserPage(
   public record Outcome(
       @Nullable MessageBrowserPage page, @Nullable String error, int partitions) {}
 
+  /** Returns whether a warning is about records that the later steps of a search do not reread. */
+  public static boolean isLasting(String warning) {
+    return warning.startsWith(RecordDecoder.NOT_DECODED);
+  }
+
   static Outcome fetchOrExplain(
       TopicMessageReader reader,
       UserSession session,

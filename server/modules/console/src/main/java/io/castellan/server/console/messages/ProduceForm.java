@@ -87,8 +87,19 @@ public record ProduceForm(
         topic,
         partitions,
         input.partition(),
-        edited(registry, record.key(), formats.key(), false),
-        edited(registry, record.value(), formats.value(), true),
+        // A key that is left empty is sent as null.
+        record.key() != null && record.key().size() == 0
+            ? Field.of("0x", FieldEncoding.HEX)
+            : edited(
+                hasHeader(record, StoredFields.KEY_ID) ? null : registry,
+                record.key(),
+                formats.key(),
+                false),
+        edited(
+            hasHeader(record, StoredFields.VALUE_ID) ? null : registry,
+            record.value(),
+            formats.value(),
+            true),
         record.value() == null,
         record.headers().stream()
             .map(
@@ -99,6 +110,10 @@ public record ProduceForm(
                             : "=" + (textHeaders ? plainText(h.value(), false) : hex(h.value()))))
             .collect(Collectors.joining("\n")),
         textHeaders ? FieldEncoding.TEXT : FieldEncoding.HEX);
+  }
+
+  private static boolean hasHeader(ScanEntry record, String name) {
+    return record.headers().stream().anyMatch(h -> h.value() != null && h.name().equals(name));
   }
 
   private static boolean hasPlainName(ScanEntry.Header header) {
@@ -122,6 +137,12 @@ public record ProduceForm(
     return Field.of("", FieldEncoding.TEXT);
   }
 
+  /**
+   * Returns the form's field for a stored key or value.
+   *
+   * @param registry null to edit the bytes, as when a header names their schema: the form can only
+   *     put an id before them
+   */
   private static Field edited(
       @Nullable RegistryClient registry,
       ScanEntry.@Nullable Field field,

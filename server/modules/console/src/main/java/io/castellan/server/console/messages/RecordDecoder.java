@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  * it spoils only its own record.
  */
 final class RecordDecoder {
+  static final String NOT_DECODED = "Some records are not decoded, so a filter may miss them. ";
+
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final int GUID_HEADER_BYTES = 17;
   private static final int MAX_WARNINGS = 3;
@@ -207,7 +209,7 @@ final class RecordDecoder {
       lookupFailures.put(
           id, unknown ? "The schema registry has no schema " + id + "." : e.getMessage());
       if (!unknown && warnings.size() < MAX_WARNINGS) {
-        warnings.add("Some records are not decoded. " + e.getMessage());
+        warnings.add(NOT_DECODED + e.getMessage());
       }
       return null;
     }

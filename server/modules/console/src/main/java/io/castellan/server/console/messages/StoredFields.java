@@ -19,15 +19,18 @@ record StoredFields(
     @Nullable ByteBuf keyId,
     @Nullable ByteBuf valueId) {
 
+  static final String KEY_ID = "__key_schema_id";
+  static final String VALUE_ID = "__value_schema_id";
+
   /** Returns a view that is valid as long as the record. */
   static StoredFields of(Record record) {
     ByteBuf keyId = null;
     ByteBuf valueId = null;
     for (RecordHeader header : ScanEntry.headersOf(record)) {
       byte[] bytes = header.value();
-      if (bytes != null && header.key().equals("__key_schema_id")) {
+      if (bytes != null && header.key().equals(KEY_ID)) {
         keyId = Unpooled.wrappedBuffer(bytes);
-      } else if (bytes != null && header.key().equals("__value_schema_id")) {
+      } else if (bytes != null && header.key().equals(VALUE_ID)) {
         valueId = Unpooled.wrappedBuffer(bytes);
       }
     }

@@ -77,6 +77,12 @@
     if (!response.ok) {
       throw new Error(page.body.textContent?.trim());
     }
+    // Records that could not be decoded are not read again, so that warning outlasts its step.
+    const lasting = document.querySelector("[data-lasting]");
+    if (lasting && !page.querySelector("[data-lasting]")) {
+      element("message-warnings", page).append(lasting.cloneNode(true));
+      element("message-warnings", page).hidden = false;
+    }
     for (const id of ["message-warnings", "message-unstable"]) {
       const notice = element(id, page);
       if (!notice.isEqualNode(element(id))) {

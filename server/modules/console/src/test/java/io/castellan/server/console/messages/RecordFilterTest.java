@@ -135,6 +135,13 @@ class RecordFilterTest {
   }
 
   @Test
+  void binaryKeyIsFoundByTheHexThatThePageShows() {
+    assertTrue(test("\u0001a", "", new ExactKey("01 61", KeyValueDisplayFormat.AUTO)::matches));
+    assertFalse(test("a1", "", new ExactKey("61 31", KeyValueDisplayFormat.AUTO)::matches));
+    assertFalse(test("\u0010", "", new ExactKey("10", KeyValueDisplayFormat.INTEGER)::matches));
+  }
+
+  @Test
   void partitionOfAKeyIsKnownOnlyIfTheSampleFollowsAPartitioner() {
     ExactKey key = new ExactKey("123456789", KeyValueDisplayFormat.AUTO);
     byte[] bytes = "123456789".getBytes(UTF_8);
