@@ -19,6 +19,8 @@ final class Delivery {
   private final Snapshotter snapshotter;
   private LeaderAndEpoch reported = new LeaderAndEpoch(LeaderAndEpoch.NONE, 0);
 
+  private long highWatermark = -1;
+
   /** The end of what the listener has. */
   private OffsetAndEpoch delivered = OffsetAndEpoch.ZERO;
 
@@ -39,7 +41,10 @@ final class Delivery {
   boolean run() {
     reportLeader();
     OffsetAndEpoch snapshot = log.state().snapshot();
-    boolean behind = delivered.offset() < node.committedOffset();
+    // A listener that had everything already must still learn that it has caught up.
+    boolean news =
+        delivered.offset() < node.committedOffset() || highWatermark != node.highWatermark();
+    highWatermark = node.highWatermark();
     if (delivered.offset() < snapshot.offset()) {
       try (SnapshotReader values =
           SnapshotReader.open(SnapshotFile.path(config.directory(), snapshot))) {
@@ -51,7 +56,7 @@ final class Delivery {
     if (delivered.offset() < node.committedOffset()) {
       deliverBatches();
     }
-    if (behind) {
+    if (news) {
       listener.onDelivered();
       snapshotter.onDelivered(delivered, listener);
       reportLeader();

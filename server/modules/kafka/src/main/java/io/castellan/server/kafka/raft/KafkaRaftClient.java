@@ -116,7 +116,7 @@ public final class KafkaRaftClient implements RaftClient {
 
   @Override
   public void serve(KafkaApiHandlerRegistry registry) {
-    new RaftHandlers(config.quorum().clusterId(), registry, this::handle).register();
+    new RaftHandlers(config.quorum(), registry, this::handle).register();
   }
 
   private void handle(RaftRequest request, Consumer<RaftResponse> responder) {
@@ -131,7 +131,7 @@ public final class KafkaRaftClient implements RaftClient {
 
   @Override
   public void declareMetrics(MetricRegistry registry) {
-    metrics.declare(registry, () -> status);
+    metrics.declare(registry, () -> status, config.quorum().listener());
   }
 
   @Override
@@ -350,7 +350,7 @@ public final class KafkaRaftClient implements RaftClient {
   }
 
   private QuorumStatus readStatus() {
-    return QuorumStatus.of(node, log.state(), config.quorum().listener());
+    return QuorumStatus.of(node, log.state());
   }
 
   private void fail(RuntimeException cause) {

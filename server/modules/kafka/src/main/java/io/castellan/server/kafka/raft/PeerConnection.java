@@ -87,7 +87,8 @@ final class PeerConnection {
 
     @Override
     public void onFailure(String reason) {
-      onError.accept(failure(reason));
+      // The client starts every reason with the address, which the caller logs anyway.
+      onError.accept(failure(reason.substring(reason.indexOf(": ") + 1).trim()));
     }
 
     @Override

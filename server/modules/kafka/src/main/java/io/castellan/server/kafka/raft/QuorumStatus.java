@@ -22,10 +22,9 @@ record QuorumStatus(
     int kraftVersion,
     List<HostPort> addresses,
     int observers,
-    boolean voterChangePending,
-    long unreachableVoters) {
+    boolean voterChangePending) {
 
-  static QuorumStatus of(RaftNode node, LogState log, String listener) {
+  static QuorumStatus of(RaftNode node, LogState log) {
     return new QuorumStatus(
         node.stateName(),
         node.leader(),
@@ -37,7 +36,6 @@ record QuorumStatus(
         log.membership().kraftVersion(),
         node.addresses(),
         node.observerCount(),
-        node.isVoterChangePending(),
-        node.voters().voters().stream().filter(v -> !v.endpoints().containsKey(listener)).count());
+        node.isVoterChangePending());
   }
 }

@@ -21,6 +21,7 @@ import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.raft.core.LeaderAndEpoch;
 import io.castellan.server.kafka.raft.core.OffsetAndEpoch;
+import io.castellan.server.kafka.raft.core.QuorumConfig;
 import io.castellan.server.kafka.raft.core.RaftRequest;
 import io.castellan.server.kafka.raft.core.RaftResponse;
 import io.castellan.server.kafka.raft.core.ReplicaKey;
@@ -46,14 +47,16 @@ final class RaftHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHandlers.class);
 
   private final String clusterId;
+  private final int nodeId;
   private final KafkaApiHandlerRegistry registry;
   private final BiConsumer<RaftRequest, Consumer<RaftResponse>> node;
 
   RaftHandlers(
-      String clusterId,
+      QuorumConfig config,
       KafkaApiHandlerRegistry registry,
       BiConsumer<RaftRequest, Consumer<RaftResponse>> node) {
-    this.clusterId = clusterId;
+    this.clusterId = config.clusterId();
+    this.nodeId = config.self().id();
     this.registry = registry;
     this.node = node;
   }
@@ -128,7 +131,7 @@ final class RaftHandlers {
         type,
         (context, request, responder) -> {
           Consumer<RaftResponse> respond =
-              response -> responder.send(encode.apply(response, context));
+              response -> responder.send(encode.apply(forListener(response, context), context));
           if (!context.authorizeCluster(operation)) {
             respond.accept(
                 RaftResponse.of(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, RaftResponse.Flag.EMPTY));
@@ -155,6 +158,18 @@ final class RaftHandlers {
             node.accept(decoded, respond);
           }
         });
+  }
+
+  /** Apache Kafka stops if it is told of a leader that has no address on its listener. */
+  private RaftResponse forListener(RaftResponse response, RequestContext context) {
+    return response.leader().leaderId() == nodeId
+            || response.leaderEndpoints().containsKey(context.listenerName())
+        ? response
+        : new RaftResponse(
+            response.error(),
+            new LeaderAndEpoch(LeaderAndEpoch.NONE, response.leader().epoch()),
+            Map.of(),
+            response.body());
   }
 
   /** Returns the one partition of a request, or null unless it is {@code __cluster_metadata-0}. */

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 public interface RaftListener extends RaftReader {
   /**
    * Ends a run of snapshots and batches, so that the state is published once for all of them. A
-   * long backlog comes in several runs.
+   * long backlog comes in several runs. A run is empty if only the high watermark is new.
    */
   void onDelivered();
 

@@ -104,7 +104,7 @@ final class RaftMetrics {
     }
   }
 
-  void declare(MetricRegistry registry, Supplier<QuorumStatus> status) {
+  void declare(MetricRegistry registry, Supplier<QuorumStatus> status, String listener) {
     registry.gauge(
         TYPE.attribute("current-state", "This node's state in the metadata quorum").jmxOnly(),
         () -> status.get().state());
@@ -153,7 +153,10 @@ final class RaftMetrics {
         registry,
         "number-unknown-voter-connections",
         "Voters without an address on the controller listener",
-        () -> status.get().unreachableVoters());
+        () ->
+            status.get().voters().voters().stream()
+                .filter(v -> !v.endpoints().containsKey(listener))
+                .count());
     gauge(
         registry,
         "commit-latency-avg",

@@ -45,6 +45,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -78,6 +79,7 @@ class KafkaRaftClientTest {
   }
 
   @Test
+  @Tag("slow")
   void staticVotersReplicateHandOverAndCatchUpFromASnapshot() throws IOException {
     oldNode = 2;
     start(1, 3);
@@ -159,6 +161,20 @@ class KafkaRaftClientTest {
     assertEquals(TestReplica.POISON, failure(1).getMessage());
     assertEquals(RaftClient.NOT_LEADER, replica(1).append("b"));
     assertEquals(List.of("a"), replica(1).values);
+  }
+
+  @Test
+  void aReplicaWhoseSnapshotEndsAtTheHighWatermarkLearnsThatItHasCaughtUp() throws IOException {
+    addresses.keySet().retainAll(Set.of(1));
+    start(1);
+    write("a".repeat(200_000));
+    Path snapshot = SnapshotFile.path(directory(1), new OffsetAndEpoch(2, 1));
+    await("the leader's snapshot", () -> Files.exists(snapshot));
+    Files.copy(
+        snapshot, Files.createDirectories(directory(BROKER)).resolve(snapshot.getFileName()));
+    start(BROKER);
+    await("the broker has caught up", () -> replica(BROKER).caughtUp);
+    assertEquals(written, replica(BROKER).values);
   }
 
   @Test

@@ -42,6 +42,7 @@ final class TestReplica implements RaftListener, AutoCloseable {
   final CompletableFuture<Throwable> failure = new CompletableFuture<>();
   volatile LeaderAndEpoch leader = new LeaderAndEpoch(LeaderAndEpoch.NONE, 0);
   volatile boolean snapshotLoaded;
+  volatile boolean caughtUp;
   volatile int valuesWhenElected = -1;
   private final Lane lane;
   private final @Nullable KafkaListener listener;
@@ -174,7 +175,9 @@ final class TestReplica implements RaftListener, AutoCloseable {
   }
 
   @Override
-  public void onDelivered() {}
+  public void onDelivered() {
+    caughtUp = client.highWatermark() >= 0;
+  }
 
   @Override
   public void onLeaderChange(LeaderAndEpoch newLeader) {

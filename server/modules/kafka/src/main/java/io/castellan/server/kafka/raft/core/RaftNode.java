@@ -6,9 +6,11 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.raft.core.RaftResponse.Body;
 import io.castellan.server.kafka.raft.core.RaftResponse.Flag;
-import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -45,7 +47,7 @@ public final class RaftNode {
 
   private ElectionState state;
   private ElectionState stored;
-  private Map<String, HostPort> leaderEndpoints = Map.of();
+  private final Map<String, HostPort> leaderEndpoints = new LinkedHashMap<>();
   private @Nullable Leader leader;
   private long highWatermark = -1;
   private long committedOffset;
@@ -122,7 +124,7 @@ public final class RaftNode {
 
   /** Returns the addresses of the voters and the bootstrap servers, which may include this node. */
   public List<HostPort> addresses() {
-    List<HostPort> addresses = new ArrayList<>();
+    Set<HostPort> addresses = new LinkedHashSet<>();
     for (Voter voter : voters().voters()) {
       HostPort address = voter.endpoints().get(config.listener());
       if (address != null) {
@@ -131,7 +133,7 @@ public final class RaftNode {
     }
     addresses.addAll(config.bootstrapServers());
     addresses.addAll(config.staticVoters().values());
-    return addresses.stream().distinct().toList();
+    return List.copyOf(addresses);
   }
 
   /** Returns the latest voters, whether committed or not. */
@@ -188,6 +190,10 @@ public final class RaftNode {
       responder.accept(error(error));
     } else if (request instanceof RaftRequest.Vote vote) {
       responder.accept(elector.onVoteRequest(vote));
+      if (vote.logEnd().compareTo(log.end()) < 0) {
+        // The first successor has the longest log, so this node's vote can help none of them.
+        successors = 0;
+      }
     } else if (request instanceof RaftRequest.BeginEpoch begin) {
       observe(begin.leader(), begin.endpoints());
       responder.accept(error(isAddressee(begin.voter()) ? error : ErrorCode.INVALID_VOTER_KEY));
@@ -324,8 +330,8 @@ public final class RaftNode {
     } else if (seen.epoch() == state.epoch() && seen.hasLeader()) {
       if (state.leaderId() == NONE) {
         transition(new ElectionState(seen.epoch(), seen.leaderId(), state.voted()), endpoints);
-      } else if (state.leaderId() == seen.leaderId() && endpoints.containsKey(config.listener())) {
-        leaderEndpoints = endpoints;
+      } else if (state.leaderId() == seen.leaderId()) {
+        leaderEndpoints.putAll(endpoints);
       }
     }
   }
@@ -334,7 +340,8 @@ public final class RaftNode {
     Leader former = leader;
     leader = null;
     setState(next);
-    leaderEndpoints = endpoints;
+    leaderEndpoints.clear();
+    leaderEndpoints.putAll(endpoints);
     if (former != null) {
       former.close();
     }
@@ -419,23 +426,26 @@ public final class RaftNode {
 
   RaftResponse response(ErrorCode error, Body body) {
     persist();
-    Map<String, HostPort> endpoints = leaderEndpoints();
-    // Apache Kafka stops if it is told of a leader whose address it cannot find out.
-    LeaderAndEpoch known = endpoints.isEmpty() ? new LeaderAndEpoch(NONE, state.epoch()) : leader();
-    return new RaftResponse(error, known, endpoints, body);
+    return new RaftResponse(error, leader(), leaderEndpoints(), body);
   }
 
-  /** A static voter's configured address wins over the one that it advertises. */
+  /**
+   * Returns the leader's address on every listener that is known, because the nodes may differ in
+   * which one they use. A static voter's configured address wins over the one that it advertises.
+   */
   Map<String, HostPort> leaderEndpoints() {
     if (!leader().hasLeader()) {
       return Map.of();
     }
-    Map<String, HostPort> advertised = leader != null ? config.endpoints() : leaderEndpoints;
+    Map<String, HostPort> endpoints =
+        new LinkedHashMap<>(leader != null ? config.endpoints() : leaderEndpoints);
     Voter voter = voters().get(state.leaderId());
-    return voter != null
-            && (log.membership().kraftVersion() == 0 || !advertised.containsKey(config.listener()))
-        ? voter.endpoints()
-        : advertised;
+    if (voter != null && log.membership().kraftVersion() == 0) {
+      endpoints.putAll(voter.endpoints());
+    } else if (voter != null) {
+      voter.endpoints().forEach(endpoints::putIfAbsent);
+    }
+    return endpoints;
   }
 
   boolean isAddressee(ReplicaKey key) {

@@ -56,6 +56,16 @@ class RaftNodeTest {
   }
 
   @Test
+  void aStaticLeaderIsNamedWithAllItsListeners() {
+    Member leader = form();
+    for (Member asked : List.of(leader, follower(leader, 0))) {
+      assertEquals(
+          SimulatedQuorum.endpoints(leader.id),
+          quorum.ask(asked, new RaftRequest.Describe()).get(0).leaderEndpoints());
+    }
+  }
+
+  @Test
   void aDeadLeaderIsReplacedWithoutWaitingForATimeout() {
     Member leader = form();
     int epoch = leader.running().epoch();

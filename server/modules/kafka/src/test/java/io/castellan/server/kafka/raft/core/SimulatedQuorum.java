@@ -241,7 +241,7 @@ final class SimulatedQuorum {
   }
 
   static Map<String, HostPort> endpoints(int id) {
-    return Map.of(LISTENER, address(id));
+    return Map.of(LISTENER, address(id), "SECOND", new HostPort("second", id));
   }
 
   private static HostPort address(int id) {
