@@ -45,7 +45,7 @@ public final class KraftCluster implements AutoCloseable {
           "offsets.topic.num.partitions=3",
           "transaction.state.log.num.partitions=3",
           "group.initial.rebalance.delay.ms=0",
-          "broker.heartbeat.interval.ms=500",
+          "broker.heartbeat.interval.ms=1000",
           "log.cleaner.dedupe.buffer.size=4194304",
           "num.network.threads=1",
           "num.io.threads=2",
@@ -53,10 +53,10 @@ public final class KraftCluster implements AutoCloseable {
 
   /**
    * What Apache Kafka logs as an error in normal operation: a request to a controller that is not
-   * active, a partition that is added to a topic, and a heartbeat that is late on a busy machine.
+   * active, a partition that is added to a topic, and work that is late on a busy machine.
    */
   private static final String APACHE_ROUTINE_ERRORS =
-      "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded";
+      "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded|Exceptionally slow controller event";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);
@@ -163,9 +163,15 @@ public final class KraftCluster implements AutoCloseable {
     tool.storage(runs);
   }
 
-  /** Starts every node that is not running. */
+  /** Starts every node that is not running, the controllers first. */
   public void startAll(KraftServer server) {
-    start(server, ids(node -> node.process == null).stream().mapToInt(id -> id).toArray());
+    for (boolean controllers : new boolean[] {true, false}) {
+      start(
+          server,
+          ids(node -> node.process == null && node.isController() == controllers).stream()
+              .mapToInt(id -> id)
+              .toArray());
+    }
   }
 
   /**
