@@ -24,11 +24,6 @@
       <version>${project.version}</version>
     </dependency>
     <dependency>
-      <groupId>io.castellan</groupId>
-      <artifactId>castellan-schemas</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
       <groupId>dev.cel</groupId>
       <artifactId>common</artifactId>
     </dependency>

@@ -59,10 +59,10 @@ final class BrokerSession {
   private boolean isFailing;
   private long stoppingSinceMs = -1;
 
-/** How many failed directories the controller knows of, and since when it has lacked one. */
-private int reportedFailures;
+  /** How many failed directories the controller knows of, and since when it has lacked one. */
+  private int reportedFailures;
 
-private long unreportedSinceMs = -1;
+  private long unreportedSinceMs = -1;
 
   BrokerSession(
       BrokerConfig config,
@@ -212,8 +212,10 @@ private long unreportedSinceMs = -1;
     }
     inFlight = true;
     isDue = false;
-int failures = directories.offline().size();
-if (failures > reportedFailures && unreportedSinceMs < 0) { unreportedSinceMs = lane.clock().monotonicMs(); }
+    int failures = directories.offline().size();
+    if (failures > reportedFailures && unreportedSinceMs < 0) {
+      unreportedSinceMs = lane.clock().monotonicMs();
+    }
     channel.send(
         BrokerHeartbeat.Response.class,
         (version, versions) ->
@@ -247,8 +249,8 @@ if (failures > reportedFailures && unreportedSinceMs < 0) { unreportedSinceMs = 
       log.warn("The controller has fenced this broker");
     }
     reportedFailures = failures;
-unreportedSinceMs = -1;
-isFailing = false;
+    unreportedSinceMs = -1;
+    isFailing = false;
     isFenced = response.isFenced();
     lastResponseMs = lane.clock().monotonicMs();
     if (response.shouldShutDown()) {
@@ -258,10 +260,15 @@ isFailing = false;
   }
 
   private void onFailure(String reason) {
-if (unreportedSinceMs >= 0 && directories.hasFailedSinceStartup() && lane.clock().monotonicMs() - unreportedSinceMs > settings.session().dirFailureTimeoutMs()) {
-  // On purpose uncaught: the partitions in that directory get no other leader while this broker runs.
-  throw new IllegalStateException("A log directory has failed, and no controller could be told within log.dir.failure.timeout.ms");
-}
+    if (unreportedSinceMs >= 0
+        && directories.hasFailedSinceStartup()
+        && lane.clock().monotonicMs() - unreportedSinceMs
+            > settings.session().dirFailureTimeoutMs()) {
+      // On purpose uncaught: the partitions in that directory get no other leader while this broker
+      // runs.
+      throw new IllegalStateException(
+          "A log directory has failed, and no controller could be told within log.dir.failure.timeout.ms");
+    }
     if (!isFailing) {
       log.warn("A heartbeat has failed; retrying. {}", reason);
     }
