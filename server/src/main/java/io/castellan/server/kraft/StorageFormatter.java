@@ -22,6 +22,7 @@ import io.castellan.server.kraft.StorageToolOptions.Option;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -111,11 +112,10 @@ final class StorageFormatter {
     if (!dynamic || !node.isController()) {
       return SnapshotFile.Header.STATIC;
     }
-    if (initial.containsValue(Uuid.ZERO)) {
-      throw new ConfigException(
-          "--initial-controllers needs a directory id for each controller, as in 1@host1:9093:JEXY6aqzQY-32P5TStzaFg. Generate them with kafka-storage.sh random-uuid, and give every controller the same list.");
-    }
-    return dynamicQuorum(node, initial);
+    Map<QuorumVoter, Uuid> voters = new LinkedHashMap<>(initial);
+    voters.replaceAll(
+        (voter, id) -> id.isZero() ? DerivedIds.voterDirectory(clusterId, voter.id()) : id);
+    return dynamicQuorum(node, voters);
   }
 
   /** Returns the snapshot header that founds a quorum of these voters and directory ids. */

@@ -6,6 +6,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.dir.PartitionDirectoryName;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kraft.DerivedIds;
 import io.castellan.server.storage.DurableFileOps;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.raft.SnapshotFile;
 import io.castellan.server.kafka.raft.core.ReplicaKey;
 import io.castellan.server.kafka.raft.core.Voter;
 import io.castellan.server.kafka.raft.core.VoterSet;
+import io.castellan.server.kraft.DerivedIds;
 import io.castellan.server.storage.DurableFileOps;
 import java.io.IOException;
 import java.nio.file.Files;

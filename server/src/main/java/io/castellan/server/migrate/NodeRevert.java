@@ -1,6 +1,7 @@
 package io.castellan.server.migrate;
 
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kraft.DerivedIds;
 import io.castellan.server.storage.DurableFileOps;
 import java.io.IOException;
 import java.nio.file.Files;

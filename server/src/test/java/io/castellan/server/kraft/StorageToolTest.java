@@ -128,6 +128,21 @@ class StorageToolTest {
     }
   }
 
+  @Test
+  void everyControllerDerivesTheSameIdsIfInitialControllersHaveNone() throws IOException {
+    assertEquals(0, withConfig("format -t abc -I 1@a:9093,0@b:9093").exitCode());
+
+    assertEquals(
+        DerivedIds.voterDirectory("abc", 1), KraftMetaProperties.read(first).directoryId());
+    try (SnapshotReader snapshot = SnapshotReader.open(BootstrapRecords.snapshot(first))) {
+      assertEquals(
+          List.of(DerivedIds.voterDirectory("abc", 0), DerivedIds.voterDirectory("abc", 1)),
+          snapshot.header().voters().voters().stream()
+              .map(voter -> voter.key().directoryId())
+              .toList());
+    }
+  }
+
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -227,7 +242,6 @@ class StorageToolTest {
           format -t abc -s -r 3.9 -f eligible.leader.replicas.version=1   | depends on metadata.version level 23
           format -t abc -s -r 3.4 -S SCRAM-SHA-256=[name=a,password=secret] | SCRAM is only supported
           format -t abc -s -N                                             | use only one of
-          format -t abc -I 2@a:9093                                       | needs a directory id
           format -t abc -s -r 9.9                                         | Unknown metadata.version '9.9'
           format -t abc -s -S PLAIN=[name=a,password=secret]              | the format is
           format -t abc -s -S SCRAM-SHA-256=[password=secret]             | name is missing

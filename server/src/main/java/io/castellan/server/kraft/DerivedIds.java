@@ -1,4 +1,4 @@
-package io.castellan.server.migrate;
+package io.castellan.server.kraft;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -7,23 +7,24 @@ import io.castellan.server.kafka.security.KafkaAclEntry;
 import java.util.UUID;
 
 /**
- * The ids that the conversion has to make up. They are hashes and not random, so that every run
- * gives the same ones, and a revert can tell which topic ids ZooKeeper does not know.
+ * The ids that a conversion or a format has to make up. They are hashes and not random, so that
+ * every run on every node gives the same ones, and a revert can tell which topic ids ZooKeeper does
+ * not know.
  */
-final class DerivedIds {
+public final class DerivedIds {
   private DerivedIds() {}
 
   /** Returns the id for a topic that was created before Kafka 2.8, and never got one. */
-  static Uuid topic(String clusterId, String topic) {
+  public static Uuid topic(String clusterId, String topic) {
     return of("topic", clusterId, topic);
   }
 
   /** Returns the id of a voter's metadata directory, which the other voters must know. */
-  static Uuid voterDirectory(String clusterId, int nodeId) {
+  public static Uuid voterDirectory(String clusterId, int nodeId) {
     return of("directory", clusterId, Integer.toString(nodeId));
   }
 
-  static Uuid acl(String path, KafkaAclEntry entry) {
+  public static Uuid acl(String path, KafkaAclEntry entry) {
     return of(
         "acl",
         path,
