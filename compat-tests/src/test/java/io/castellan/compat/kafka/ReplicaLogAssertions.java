@@ -1,6 +1,7 @@
 package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.ByteArrayOutputStream;
@@ -9,8 +10,9 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -37,24 +39,25 @@ final class ReplicaLogAssertions {
 
   /**
    * Asserts that the replicas of a partition that was still being written have the same batches
-   * below an offset, byte for byte.
+   * below an offset, byte for byte. A replica that began with a snapshot lacks the first ones.
    */
   static void assertIdenticalBelow(List<Path> nodes, String partition, long offset) {
-    ByteBuffer first = ByteBuffer.wrap(concatenatedSegments(nodes.get(0), partition));
-    int size = 0;
-    long end = 0;
-    for (RecordBatch batch : MemoryRecords.readableRecords(first).batches()) {
-      if (batch.baseOffset() < offset) {
-        size += batch.sizeInBytes();
-        end = batch.nextOffset();
+    Map<Long, RecordBatch> seen = new HashMap<>();
+    for (Path node : nodes) {
+      long next = -1;
+      ByteBuffer log = ByteBuffer.wrap(concatenatedSegments(node, partition));
+      for (RecordBatch batch : MemoryRecords.readableRecords(log).batches()) {
+        if (batch.baseOffset() < offset) {
+          String where = partition + " in " + node + " at offset " + batch.baseOffset();
+          assertTrue(next < 0 || next == batch.baseOffset(), "a gap in " + where);
+          next = batch.nextOffset();
+          // Batches are equal if their bytes are.
+          for (long covered = batch.baseOffset(); covered < next; covered++) {
+            assertEquals(seen.computeIfAbsent(covered, unused -> batch), batch, where);
+          }
+        }
       }
-    }
-    assertTrue(end >= offset, partition + " ends at " + end + ", before " + offset);
-    for (Path other : nodes) {
-      assertArrayEquals(
-          Arrays.copyOf(first.array(), size),
-          Arrays.copyOf(concatenatedSegments(other, partition), size),
-          partition + " in " + other);
+      assertTrue(next >= offset, partition + " in " + node + " ends before offset " + offset);
     }
   }
 
