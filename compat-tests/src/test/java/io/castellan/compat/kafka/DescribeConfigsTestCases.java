@@ -40,7 +40,7 @@ final class DescribeConfigsTestCases {
     describeAndRecord(
         "of a topic", version, TOPIC, TOPIC_NAME, "cleanup.policy", "retention.ms", "no.such");
     describeAndRecord(
-        "inherited", version, TOPIC, TOPIC_NAME, "max.message.bytes", "min.insync.replicas");
+        "inherited", version, TOPIC, TOPIC_NAME, "max.message.bytes", "segment.index.bytes");
     describeAndRecord("of an unknown topic", version, TOPIC, "unknown", "cleanup.policy");
     describeAndRecord("of a broker", version, BROKER, brokerId, "message.max.bytes", "log.roll.ms");
     describeAndRecord("of all brokers", version, BROKER, "", "message.max.bytes");

@@ -96,15 +96,19 @@ final class LegacyZkOffsetsHandler {
     return limitViolation != null;
   }
 
-  /** Checks that the client may perform the operation on both the group and the topic. */
-  private static ErrorCode authorize(
+  /**
+   * Checks that the client may perform the operation on both the group and the topic, and that
+   * there is a ZooKeeper.
+   */
+  private ErrorCode authorize(
       RequestContext context, String group, String topic, KafkaAclOperation operation) {
     if (!context.authorizeGroup(operation, group)) {
       return ErrorCode.GROUP_AUTHORIZATION_FAILED;
     }
-    return context.authorizeTopic(operation, topic)
-        ? ErrorCode.NONE
-        : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    if (!context.authorizeTopic(operation, topic)) {
+      return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    }
+    return offsets == LegacyZkOffsetStorage.NONE ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.NONE;
   }
 
   private ErrorCode validate(
