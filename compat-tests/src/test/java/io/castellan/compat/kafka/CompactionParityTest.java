@@ -2,6 +2,7 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.CompactedTopicTestDataWriter;
@@ -71,10 +72,15 @@ class CompactionParityTest {
     List<String> before = dump(partition(original));
     Path apacheDir = copy(original, root.resolve("apache"));
     Path castellanDir = copy(original, root.resolve("castellan"));
-    List<List<String>> expected = compactTwice(SingleBrokerClusterProcesses::apache, apacheDir);
+    // Releases before 3.9.1 drop the last batch of a pass if it has no records left.
+    List<List<String>> expected =
+        compactTwice(
+            (path, lines) ->
+                SingleBrokerClusterProcesses.apache(ApacheRelease.KAFKA_3_9_2, path, lines),
+            apacheDir);
     List<List<String>> actual = compactTwice(SingleBrokerClusterProcesses::castellan, castellanDir);
-    assertEquals(expected.get(0), actual.get(0), "first pass, seed " + seed);
-    assertEquals(expected.get(1), actual.get(1), "second pass, seed " + seed);
+    assertIterableEquals(expected.get(0), actual.get(0), "first pass, seed " + seed);
+    assertIterableEquals(expected.get(1), actual.get(1), "second pass, seed " + seed);
     assertTrue(actual.get(0).size() < before.size() / 2, "most records were removed, seed " + seed);
     List<String> tombstones = tombstonesWithDeleteHorizon(actual.get(0));
     assertFalse(tombstones.isEmpty(), "the first pass kept tombstones, seed " + seed);

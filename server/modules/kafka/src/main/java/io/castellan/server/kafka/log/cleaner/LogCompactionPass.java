@@ -53,6 +53,8 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
   private List<List<LogSegment>> groups = List.of();
   private int nextGroup;
   private long endOffset;
+
+  private long rangeEndOffset;
   private long legacyDeleteHorizonMs;
 
   private LogCompactionPass(
@@ -99,6 +101,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
       throw new LogCleaningAbortedException();
     }
     long until = range.firstUncleanableOffset();
+    rangeEndOffset = until;
     List<LogSegment> cleanable =
         Arrays.stream(view.segments()).filter(segment -> segment.baseOffset() < until).toList();
     OffsetMap map = resources.offsetMap();
@@ -282,6 +285,7 @@ public final class LogCompactionPass implements CompactionPassResult, AutoClosea
               resources.offsetMap(),
               transactions,
               producers,
+              rangeEndOffset,
               nowMs,
               config.deleteRetentionMs(),
               new RecordReader(

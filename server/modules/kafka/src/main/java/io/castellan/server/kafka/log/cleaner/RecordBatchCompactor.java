@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * aborted transactions are removed. A transaction marker is removed once no record of its
  * transaction remains and its own delete horizon has passed. Retained records keep their offsets,
  * and the batch keeps its offset and sequence ranges. The last batch of an active producer is
- * retained even if it is empty (KAFKA-4586 and KIP-98).
+ * retained even if it is empty (KAFKA-4586 and KIP-98). So is the last batch of the range, because
+ * a new follower could otherwise not reach the end of a log whose active segment is empty
+ * (KAFKA-17076).
  *
  * <p>Not thread-safe.
  */
@@ -28,6 +30,7 @@ final class RecordBatchCompactor {
   private final OffsetMap map;
   private final CleanedTransactionMetadata transactions;
   private final Map<Long, ProducerLastOffsetAndEpoch> producers;
+  private final long rangeEndOffset;
   private final long nowMs;
   private final long deleteHorizonMs;
   private final RecordReader reader;
@@ -39,6 +42,7 @@ final class RecordBatchCompactor {
    * Creates a compactor for one group of segments.
    *
    * @param producers the last record of each active producer, by producer id
+   * @param rangeEndOffset the first offset that may not be cleaned
    * @param deleteRetentionMs {@code delete.retention.ms}
    * @param reader a reader of whole records
    */
@@ -46,12 +50,14 @@ final class RecordBatchCompactor {
       OffsetMap map,
       CleanedTransactionMetadata transactions,
       Map<Long, ProducerLastOffsetAndEpoch> producers,
+      long rangeEndOffset,
       long nowMs,
       long deleteRetentionMs,
       RecordReader reader) {
     this.map = map;
     this.transactions = transactions;
     this.producers = producers;
+    this.rangeEndOffset = rangeEndOffset;
     this.nowMs = nowMs;
     // Cap the delete horizon at Long.MAX_VALUE, so that a very large delete.retention.ms does not
     // overflow.
@@ -73,7 +79,7 @@ final class RecordBatchCompactor {
         abortedOrObsoleteMarker && (!batch.isControl() || isDeleteHorizonReached(batch));
     int count = discard ? 0 : selectRetained(batch);
     if (count == 0) {
-      if (isLastOfProducer(batch)) {
+      if (batch.lastOffset() + 1 == rangeEndOffset || isLastOfProducer(batch)) {
         RecordBatchBuilder.writeEmpty(batch, out);
       }
       return 0;

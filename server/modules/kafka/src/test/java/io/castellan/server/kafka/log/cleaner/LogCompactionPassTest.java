@@ -332,6 +332,21 @@ class LogCompactionPassTest {
     }
   }
 
+  @Test
+  void keepsTheLastBatchOfTheRangeEvenIfItIsEmpty() throws Exception {
+    try (PartitionLogFixture test = create()) {
+      produce(test, 7, 0, "a", "aborted");
+      produce(test, 7, 1, "b", "aborted");
+      test.log.roll(nowMs);
+      produce(test, 7, 2, "c", "aborted");
+      appendMarker(test, 7, ControlRecord.Type.ABORT);
+      compact(test);
+      assertEquals(List.of(1L, 2L, 3L), baseOffsets(test));
+    } finally {
+      resources.close();
+    }
+  }
+
   private static int abortedCount(PartitionLogFixture test) {
     LogReadResult read = test.log.view().read(0, 1 << 20, FetchIsolation.TXN_COMMITTED, true);
     LogSegmentSlice slice = read.slice();
