@@ -11,6 +11,7 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JmxClient;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import java.io.IOException;
@@ -107,12 +108,17 @@ class LogSegmentFilesParityTest {
   /** Matches MBeans that are newer than the Apache Kafka release under test. */
   private static final String NEWER_MBEANS = ".*AddPartitionsToTxnManager.*";
 
+  /** Matches MBeans that Apache Kafka has only in ZooKeeper mode, and Castellan in both modes. */
+  private static final String ZOOKEEPER_MODE_MBEANS =
+      "kafka.controller:.*type=Controller(Stats|EventManager)/.*";
+
   /** Checks that every Castellan MBean and attribute also exists in Apache Kafka. */
   private static void requireNoExtraMBeans(
       Map<String, String> apache, Map<String, String> castellan) {
     Set<String> unknown = normalizedNames(castellan);
     unknown.removeAll(normalizedNames(apache));
     unknown.removeIf(name -> name.matches(NEWER_MBEANS));
+    unknown.removeIf(name -> MetadataMode.isKraft() && name.matches(ZOOKEEPER_MODE_MBEANS));
     if (!unknown.isEmpty()) {
       throw new IllegalStateException("MBeans that Apache Kafka does not have: " + unknown);
     }

@@ -253,7 +253,7 @@ class MixedClientConsumerGroupTest {
       String arguments =
           "--bootstrap-server 127.0.0.1:%d --describe --group %s %s"
               .formatted(kafkaPort, GROUP, option);
-      CliToolResult run = tools.run(ApacheCliTool.GROUPS, arguments.split(" "));
+      CliToolResult run = tools.run(ApacheCliTool.CONSUMER_GROUPS, arguments.split(" "));
       return "\n" + run.out() + run.err();
     }
 
