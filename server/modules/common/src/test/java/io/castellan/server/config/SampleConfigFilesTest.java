@@ -3,6 +3,7 @@ package io.castellan.server.config;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.config.kraft.KraftConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +16,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the sample files in {@code config/}, which operators start from. */
 class SampleConfigFilesTest {
+  private static final String KRAFT_SAMPLE = "config/server-kraft.properties";
+
   @TempDir Path dataDir;
 
   @Test
@@ -36,6 +39,15 @@ class SampleConfigFilesTest {
     for (Path file : samples(".properties")) {
       assertOnlyEffectiveKeys(file, BrokerConfig.load(file, List.of()).report());
     }
+  }
+
+  @Test
+  void kraftSampleSetsNoIgnoredProperties() throws IOException {
+    Path file = projectRoot().resolve(KRAFT_SAMPLE);
+    Map<String, String> entries = StrictPropertiesParser.read(file);
+    entries.put("log.dirs", dataDir.toString());
+
+    assertOnlyEffectiveKeys(file, KraftConfig.of(entries).report());
   }
 
   @Test
@@ -74,6 +86,7 @@ class SampleConfigFilesTest {
           files
               .filter(file -> file.toString().endsWith(suffix))
               .filter(file -> !file.endsWith("zookeeper.properties"))
+              .filter(file -> !file.endsWith(KRAFT_SAMPLE))
               .toList();
       assertEquals(2, found.size(), found::toString);
       return found;
