@@ -27,11 +27,11 @@ final class ZkCliOutputNormalizer {
   private static final Pattern CHILDREN = Pattern.compile("(?m)^\\[([^\\]]*)\\]$");
 
   /**
-   * Matches zkCli's final Closed watch event, which is printed only if it arrives before the
+   * Matches zkCli's final Closed watch event, which is printed only as far as it gets before the
    * client's JVM exits.
    */
   private static final Pattern CLOSED_EVENT =
-      Pattern.compile("\\s*WATCHER::\\s+WatchedEvent state:Closed type:None path:null\\s*\\z");
+      Pattern.compile("WATCHER::\\s*(WatchedEvent state:Closed type:None path:null\\s*)?\\z");
 
   private ZkCliOutputNormalizer() {}
 
@@ -45,7 +45,7 @@ final class ZkCliOutputNormalizer {
         + "\n"
         + normalize(run.out())
         + "\n--- events ---\n"
-        + CLOSED_EVENT.matcher(normalize(run.events())).replaceAll("");
+        + CLOSED_EVENT.matcher(normalize(run.events())).replaceAll("").stripTrailing();
   }
 
   private static String normalize(String text) {
