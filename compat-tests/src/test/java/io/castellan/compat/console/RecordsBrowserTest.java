@@ -62,6 +62,7 @@ class RecordsBrowserTest {
       "{\"type\":\"object\",\"properties\":{\"page\":{\"type\":\"string\"}},\"required\":[\"page\"]}";
   private static final long START_MS = System.currentTimeMillis() - 60_000;
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
+  private static final int KAFKA_PORT = PortAllocator.free();
   private static final int CONSOLE_PORT = PortAllocator.free();
   private static final int REGISTRY_PORT = PortAllocator.free();
 
@@ -72,12 +73,11 @@ class RecordsBrowserTest {
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
     assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
-    int kafkaPort = PortAllocator.free();
     List<String> properties =
         List.of(
             "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT,
             "castellan.schema.registry.listener=127.0.0.1:" + REGISTRY_PORT);
-    node = CastellanProcessLauncher.combinedUnder(List.of(), directory, kafkaPort, properties);
+    node = CastellanProcessLauncher.combinedUnder(List.of(), directory, KAFKA_PORT, properties);
     downloads = directory.resolve("downloads");
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
     ReadinessProbe ready = ReadinessProbe.http(CONSOLE_PORT, "/health/ready");
@@ -87,13 +87,13 @@ class RecordsBrowserTest {
     register("orders-value", "AVRO", ORDER.formatted(MARKUP, "").replace("\"int\"", "\"long\""));
     register("payments-value", "PROTOBUF", PAYMENT);
     register("clicks-value", "JSON", CLICK);
-    Map<String, Object> config = Map.of("bootstrap.servers", "127.0.0.1:" + kafkaPort);
+    Map<String, Object> config = Map.of("bootstrap.servers", "127.0.0.1:" + KAFKA_PORT);
     try (Admin admin = Admin.create(config);
         var producer =
             new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
       admin
           .createTopics(
-              Stream.of("orders", "payments", "clicks", "counts", "mixed", "retries")
+              Stream.of("orders", "payments", "clicks", "counts", "mixed", "retries", "long")
                   .map(name -> new NewTopic(name, name.equals("orders") ? 3 : 1, (short) 1))
                   .toList())
           .all()
@@ -117,6 +117,9 @@ class RecordsBrowserTest {
       producer.send(new ProducerRecord<>("mixed", order(orderId, 1, MARKUP)));
       producer.send(new ProducerRecord<>("mixed", Arrays.copyOf(order(orderId, 2, "FAILED"), 9)));
       producer.send(new ProducerRecord<>("mixed", order(777, 3, "FAILED")));
+      for (int i = 0; i < 100_000; i++) {
+        producer.send(new ProducerRecord<>("long", new byte[] {'x'}));
+      }
       producer.flush();
       admin
           .alterConsumerGroupOffsets(
@@ -193,12 +196,14 @@ class RecordsBrowserTest {
         .type("Value", "{\"page\": \"/cart\"}")
         .click("Produce")
         .expect("Produced the record", "{\"page\":\"/cart\"}", "JSON Schema");
+    searchAndExport("clicks", "value.page == '/cart'", "/cart");
     open("/topics/payments/messages/new")
         .type("Value", "{\"cents\": 150, \"currency\": \"EUR\"}")
         .click("Write JSON that matches this schema")
         .expect("message Payment");
     saveScreenshots("produce");
     browser.click("Produce").expect("{\"cents\":150,\"currency\":\"EUR\"}", "Protobuf");
+    searchAndExport("payments", "value.cents > 100", "\"\"cents\"\":150");
 
     open("/topics/mixed/messages/0/0")
         .expect("\"status\": \"" + MARKUP + "\"")
@@ -280,6 +285,55 @@ class RecordsBrowserTest {
         browser.evaluate("document.querySelector('.reasons').textContent").contains("total"));
     browser.evaluate("document.querySelector('.reasons').scrollIntoView({block: 'center'})");
     saveScreenshots("check");
+  }
+
+  @Test
+  void userStopsALongSearch() {
+    String digits = "[0,1,2,3,4,5,6,7,8,9]";
+    open("/topics/long/messages")
+        .click("More filters")
+        .type("Expression", digits + ".exists(a, " + digits + ".exists(b, a + b + offset < 0))")
+        .click("Search")
+        .click("Stop")
+        .expect("Stopped after", "Continue");
+  }
+
+  @Test
+  void standaloneConsoleDecodesWithARegistryByUrl(@TempDir Path directory) {
+    expectInStandaloneConsole(
+        directory,
+        "\"status\": \"" + MARKUP + "\"",
+        "--schema-registry=http://127.0.0.1:" + REGISTRY_PORT);
+  }
+
+  @Test
+  void consoleWithoutARegistryShowsTheSchemaId(@TempDir Path directory) {
+    expectInStandaloneConsole(directory, "No schema registry is configured");
+  }
+
+  @SuppressWarnings("try")
+  private static void expectInStandaloneConsole(Path directory, String text, String... options) {
+    int port = PortAllocator.free();
+    String[] all =
+        Stream.concat(Stream.of(options), Stream.of("--bootstrap-server=127.0.0.1:" + KAFKA_PORT))
+            .toArray(String[]::new);
+    try (ServerProcess console = CastellanProcessLauncher.console(directory, port, all)) {
+      browser
+          .open("http://127.0.0.1:" + port + "/topics/mixed/messages/0/0")
+          .expect(text, "Schema 1", "bold");
+      open("/topics");
+    }
+  }
+
+  private static void searchAndExport(String topic, String expression, String exported) {
+    open("/topics/" + topic + "/messages")
+        .click("More filters")
+        .type("Expression", expression)
+        .click("Search")
+        .await("the search", () -> browser.url().contains("where=value"));
+    browser.click("Export").click("CSV").expect("Exported 1 record to " + topic + ".csv.");
+    Path file = downloads.resolve(topic + ".csv");
+    browser.await("the decoded export", () -> Files.readString(file).contains(exported));
   }
 
   private static HeadlessBrowser open(String path) {

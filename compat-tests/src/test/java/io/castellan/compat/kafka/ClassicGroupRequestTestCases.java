@@ -155,7 +155,7 @@ final class ClassicGroupRequestTestCases implements AutoCloseable {
     record(
         "simple, commit of a member",
         nonMember.withMemberId("m").withGeneration(1).commit("t", 1, "both"));
-    record("simple, fetch", nonMember.fetch("t", 0, 1, 7));
+    record("simple, fetch", sorted(nonMember.fetch("t", 0, 1, 7)));
     record("simple, fetch for no such topic", nonMember.fetch("unknown", 0));
     if (versions.applyAsInt(ApiKey.OFFSET_FETCH) >= 2) {
       record("simple, fetch all", sorted(nonMember.fetch(null)));

@@ -96,19 +96,15 @@ final class LegacyZkOffsetsHandler {
     return limitViolation != null;
   }
 
-  /**
-   * Checks that the client may perform the operation on both the group and the topic, and that
-   * there is a ZooKeeper.
-   */
-  private ErrorCode authorize(
+  /** Checks that the client may perform the operation on both the group and the topic. */
+  private static ErrorCode authorize(
       RequestContext context, String group, String topic, KafkaAclOperation operation) {
     if (!context.authorizeGroup(operation, group)) {
       return ErrorCode.GROUP_AUTHORIZATION_FAILED;
     }
-    if (!context.authorizeTopic(operation, topic)) {
-      return ErrorCode.TOPIC_AUTHORIZATION_FAILED;
-    }
-    return offsets == LegacyZkOffsetStorage.NONE ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.NONE;
+    return context.authorizeTopic(operation, topic)
+        ? ErrorCode.NONE
+        : ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
   private ErrorCode validate(
@@ -118,6 +114,9 @@ final class LegacyZkOffsetsHandler {
     }
     if (image.partition(topic, requested.partitionIndex()) == null) {
       return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    }
+    if (offsets == LegacyZkOffsetStorage.NONE) {
+      return ErrorCode.UNSUPPORTED_VERSION;
     }
     String metadata = requested.committedMetadata();
     return metadata != null && metadata.length() > maxMetadataBytes
@@ -159,7 +158,8 @@ final class LegacyZkOffsetsHandler {
                     : authorizationError);
         if (authorizationError == ErrorCode.NONE
             && LegacyZkOffsetStorage.isValidGroup(request.groupId())
-            && image.partition(topic.name(), partition) != null) {
+            && (offsets == LegacyZkOffsetStorage.NONE
+                || image.partition(topic.name(), partition) != null)) {
           pending.add();
           offsets.fetch(
               request.groupId(),
