@@ -160,7 +160,7 @@ final class RaftHandlers {
         });
   }
 
-  /** Apache Kafka stops if it is told of a leader that has no address on its listener. */
+  /** Apache Kafka stops if a response names a leader that has no address on its listener. */
   private RaftResponse forListener(RaftResponse response, RequestContext context) {
     return response.leader().leaderId() == nodeId
             || response.leaderEndpoints().containsKey(context.listenerName())

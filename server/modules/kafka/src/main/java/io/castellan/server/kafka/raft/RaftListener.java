@@ -19,7 +19,7 @@ public interface RaftListener extends RaftReader {
 
   /**
    * Reports a new epoch or leader. This node is reported as the leader only after every record of
-   * earlier epochs has been delivered. When it stops leading, it is told before it receives any
+   * earlier epochs has been delivered. When it stops leading, this is called before it gets any
    * batch of another leader: its uncommitted appends may or may not be committed later.
    */
   void onLeaderChange(LeaderAndEpoch leader);

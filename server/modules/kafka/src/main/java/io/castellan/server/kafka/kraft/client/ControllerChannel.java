@@ -77,7 +77,7 @@ public final class ControllerChannel implements AutoCloseable {
     this.config = new BrokerClientConfig(clientId, timeoutMs, timeoutMs, MAX_RESPONSE_BYTES);
   }
 
-  /** Sets what is told the versions of each controller that this channel connects to. */
+  /** Sets the callback for the API versions of each controller that this channel connects to. */
   public void onVersions(Consumer<ControllerVersions> listener) {
     lane.execute(() -> onVersions = listener);
   }

@@ -247,7 +247,7 @@ public final class QuorumController implements ControllerAccess {
    * Serves the requests that only a KRaft controller gets. Those from nodes need no further
    * authorization.
    *
-   * @param onHeartbeat is told the broker of each heartbeat, on its connection's event loop
+   * @param onHeartbeat receives the broker id of each heartbeat, on its connection's event loop
    */
   public void serve(KafkaApiHandlerRegistry registry, ObjIntConsumer<RequestContext> onHeartbeat) {
     short notController = ErrorCode.NOT_CONTROLLER.code();

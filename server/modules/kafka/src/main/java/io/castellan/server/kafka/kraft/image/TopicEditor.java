@@ -140,7 +140,7 @@ final class TopicEditor {
         });
   }
 
-  /** Finds the replicas in offline directories anew, after a broker's directories have changed. */
+  /** Recomputes the offline replicas after a broker's directories have changed. */
   void onDirectoriesChanged() {
     update(
         "",
