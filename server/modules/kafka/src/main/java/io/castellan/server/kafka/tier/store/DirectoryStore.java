@@ -284,6 +284,18 @@ public final class DirectoryStore implements ObjectStore {
   }
 
   @Override
+  public List<String> listUploads(String prefix) throws IOException {
+    return call(
+        "list the uploads of",
+        prefix + "*",
+        () ->
+            find(prefix).stream()
+                .filter(UNFINISHED.asPredicate())
+                .map(file -> UNFINISHED.matcher(file).replaceFirst(""))
+                .toList());
+  }
+
+  @Override
   public int abortUploads(String prefix) throws IOException {
     return call(
         "abort the uploads of",

@@ -58,6 +58,9 @@ public interface ObjectStore extends AutoCloseable {
   /** Returns the sorted keys that start with a prefix, which need not end at a slash. */
   List<String> list(String prefix) throws IOException;
 
+  /** Returns the key of each unfinished upload that starts with a prefix, in any order. */
+  List<String> listUploads(String prefix) throws IOException;
+
   /**
    * Discards the unfinished uploads of the keys that start with a prefix, and returns their number.
    * That includes uploads in progress, on any broker, which then fail or start again.
