@@ -56,7 +56,8 @@ public final class BlockingTaskThreadPools {
     return BULK_POOL;
   }
 
-  private static Executor pool(String name, int threads) {
+  /** Returns a new pool, which needs no shutdown. The caller must bound the tasks it queues. */
+  public static Executor pool(String name, int threads) {
     ThreadPoolExecutor pool =
         new ThreadPoolExecutor(
             threads,

@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A segment's {@code .txnindex} file: its aborted transactions in marker order. The file exists
@@ -56,18 +57,9 @@ public final class AbortedTxnIndex {
   boolean load() {
     try {
       ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
-      List<AbortedTxn> loaded = new ArrayList<>(bytes.remaining() / ENTRY_BYTES);
-      while (bytes.remaining() >= ENTRY_BYTES) {
-        short version = bytes.getShort();
-        AbortedTxn txn =
-            new AbortedTxn(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
-        boolean ascending =
-            loaded.isEmpty() || txn.lastOffset() > loaded.get(loaded.size() - 1).lastOffset();
-        boolean zeroed = txn.lastOffset() == 0 && txn.lastStableOffset() == 0;
-        if (version != VERSION || txn.firstOffset() > txn.lastOffset() || !ascending || zeroed) {
-          return false;
-        }
-        loaded.add(txn);
+      List<AbortedTxn> loaded = decode(bytes);
+      if (loaded == null) {
+        return false;
       }
       entries = List.copyOf(loaded);
       resetChecksum();
@@ -79,6 +71,24 @@ public final class AbortedTxnIndex {
     } catch (IOException e) {
       throw StorageException.failed("read", path, e);
     }
+  }
+
+  /** Reads the whole entries in the content of a file, or returns null if one is corrupt. */
+  public static @Nullable List<AbortedTxn> decode(ByteBuffer bytes) {
+    List<AbortedTxn> loaded = new ArrayList<>(bytes.remaining() / ENTRY_BYTES);
+    while (bytes.remaining() >= ENTRY_BYTES) {
+      short version = bytes.getShort();
+      AbortedTxn txn =
+          new AbortedTxn(bytes.getLong(), bytes.getLong(), bytes.getLong(), bytes.getLong());
+      boolean ascending =
+          loaded.isEmpty() || txn.lastOffset() > loaded.get(loaded.size() - 1).lastOffset();
+      boolean zeroed = txn.lastOffset() == 0 && txn.lastStableOffset() == 0;
+      if (version != VERSION || txn.firstOffset() > txn.lastOffset() || !ascending || zeroed) {
+        return null;
+      }
+      loaded.add(txn);
+    }
+    return loaded;
   }
 
   /** Returns the aborted transactions in marker order. */

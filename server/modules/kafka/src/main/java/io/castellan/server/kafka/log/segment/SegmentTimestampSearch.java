@@ -98,7 +98,8 @@ public final class SegmentTimestampSearch {
     }
   }
 
-  private static @Nullable TimestampAndOffset findInBatch(
+  /** Searches the records of the batch at the cursor, as {@link #find} does a segment. */
+  public static @Nullable TimestampAndOffset findInBatch(
       SegmentBatchHeaderCursor cursor, long timestamp, long fromOffset)
       throws InvalidRecordException {
     if (cursor.magic() < RecordBatch.MAGIC) {

@@ -1,0 +1,53 @@
+package io.castellan.server.kafka.tier.layout;
+
+import java.io.IOException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** The directory of the cached and temporary files. It is created on first use. Thread-safe. */
+final class CacheDirectory {
+  private static final Logger log = LoggerFactory.getLogger(CacheDirectory.class);
+  private static final String SUFFIX = ".remote-cache";
+
+  private final Path path;
+
+  CacheDirectory(Path path) {
+    this.path = path;
+  }
+
+  /** Creates an empty file that only this user can read, because it may hold decrypted records. */
+  Path createFile() throws IOException {
+    try {
+      if (!Files.isDirectory(path)) {
+        Files.createDirectories(path);
+      }
+      return Files.createTempFile(path, "", SUFFIX);
+    } catch (IOException e) {
+      throw new IOException("Cannot create a file in the remote read cache " + path + ": " + e, e);
+    }
+  }
+
+  /** Deletes the files of an earlier run, and nothing else. */
+  void clear() {
+    if (!Files.isDirectory(path)) {
+      return;
+    }
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(path, "*" + SUFFIX)) {
+      files.forEach(CacheDirectory::delete);
+    } catch (IOException | DirectoryIteratorException e) {
+      log.warn("Cannot empty the remote read cache directory={} cause={}", path, e.toString());
+    }
+  }
+
+  static void delete(Path file) {
+    try {
+      Files.deleteIfExists(file);
+    } catch (IOException e) {
+      log.warn("Cannot delete from the remote read cache file={} cause={}", file, e.toString());
+    }
+  }
+}

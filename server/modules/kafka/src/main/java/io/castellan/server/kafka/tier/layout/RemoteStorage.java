@@ -1,0 +1,245 @@
+package io.castellan.server.kafka.tier.layout;
+
+import com.github.luben.zstd.ZstdException;
+import io.castellan.kafka.protocol.Bytes;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
+import io.castellan.server.kafka.log.segment.AbortedTxnIndex;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
+import io.castellan.server.kafka.tier.metadata.RemotePartition;
+import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.kafka.tier.store.ObjectStore;
+import io.castellan.server.kafka.tier.store.UploadThrottle;
+import io.castellan.server.net.BlockingTaskThreadPools;
+import io.castellan.server.storage.StorageException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Executor;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Uploads, reads and deletes remote segments. Thread-safe. Every call may block on the store or the
+ * disk, and must not be interrupted.
+ *
+ * <p>A missing or damaged object is an {@link IOException} for the call that needs it, and what was
+ * damaged is downloaded again by the next call.
+ */
+public final class RemoteStorage implements AutoCloseable {
+  /** Large enough to amortize a request, small enough for a quick first read. */
+  private static final int BLOCK_BYTES = 4 << 20;
+
+  /** They mostly wait: a segment of 1 MiB takes two requests, one after the other. */
+  private static final int DOWNLOAD_THREADS = 32;
+
+  private final ObjectStore store;
+  private final LayoutConfig config;
+  private final ObjectKeys keys;
+  private final DiskCache blocks;
+  private final DiskCache indexes;
+  private final SegmentCache cache;
+  private final SegmentUploader uploader;
+  private final SegmentReader reader;
+
+  /**
+   * Takes over a store, and deletes the cached files of an earlier run.
+   *
+   * @param settings the {@code rsm.config.*} keys without that prefix
+   * @param cacheDirectory used unless {@code fetch.chunk.cache.path} is set
+   * @param indexCacheBytes the bound on the cached indexes
+   * @throws ConfigException if a setting is invalid
+   */
+  public RemoteStorage(
+      ObjectStore store, Map<String, String> settings, Path cacheDirectory, long indexCacheBytes) {
+    this(
+        store,
+        settings,
+        cacheDirectory,
+        indexCacheBytes,
+        BLOCK_BYTES,
+        BlockingTaskThreadPools.pool("remote-read-ahead", DOWNLOAD_THREADS));
+  }
+
+  RemoteStorage(
+      ObjectStore store,
+      Map<String, String> settings,
+      Path cacheDirectory,
+      long indexCacheBytes,
+      int blockBytes,
+      Executor downloads) {
+    this.store = store;
+    config = new LayoutConfig(settings);
+    keys = new ObjectKeys(config.keyPrefix);
+    CacheDirectory directory =
+        new CacheDirectory(Objects.requireNonNullElse(config.cachePath, cacheDirectory));
+    directory.clear();
+    blocks =
+        new DiskCache(directory, downloads, "rsm.config.fetch.chunk.cache.size", config.cacheBytes);
+    indexes =
+        new DiskCache(
+            directory, downloads, "remote.log.index.file.cache.total.size.bytes", indexCacheBytes);
+    ManifestCache manifests = new ManifestCache(store, keys, config.keyRing, downloads);
+    cache = new SegmentCache(store, blockBytes, manifests, blocks, indexes);
+    uploader = new SegmentUploader(store, config, keys, directory);
+    reader =
+        new SegmentReader(cache, new ReadAhead(cache, config.readAheadBytes, config.cacheBytes));
+  }
+
+  /** Returns the settings that have no effect, other than the store's {@code storage.*}. */
+  public List<String> ignoredKeys() {
+    return config.ignoredKeys();
+  }
+
+  public void setIndexCacheBytes(long bytes) {
+    indexes.setCapacity(bytes);
+  }
+
+  /**
+   * Uploads a segment. After a failure the caller must {@linkplain #delete(RemoteSegment) delete}
+   * it.
+   *
+   * @return the custom metadata to record with the segment, or null if there is none
+   */
+  public @Nullable Bytes copy(RemoteSegment segment, SegmentData data, UploadThrottle throttle)
+      throws IOException {
+    try {
+      long storedBytes = uploader.upload(segment, data, throttle);
+      return keys.customMetadata(config.customFields, segment, storedBytes);
+    } catch (GeneralSecurityException | ZstdException | StorageException e) {
+      throw new IOException("Cannot encode segment " + segment.id() + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** Deletes whatever exists of a segment's objects and unfinished uploads. */
+  public void delete(RemoteSegment segment) throws IOException {
+    delete(keys.stem(segment));
+  }
+
+  /** Deletes whatever exists of a segment's objects and unfinished uploads. */
+  public void delete(StoredSegment segment) throws IOException {
+    delete(keys.stem(segment));
+  }
+
+  private void delete(String stem) throws IOException {
+    // In this order, an upload that completes meanwhile leaves nothing either.
+    store.abortUploads(stem + ".");
+    store.delete(
+        List.of(stem + ObjectKeys.MANIFEST, stem + ObjectKeys.INDEXES, stem + ObjectKeys.LOG));
+  }
+
+  /** Deletes all objects and unfinished uploads of a partition under the configured prefix. */
+  public void deleteAll(RemotePartition partition) throws IOException {
+    store.abortUploads(keys.directory(partition));
+    store.delete(store.list(keys.directory(partition)));
+  }
+
+  /** Returns the segments that have an object or an unfinished upload, by start offset. */
+  public List<StoredSegment> list(RemotePartition partition) throws IOException {
+    Set<String> found = new TreeSet<>(store.listUploads(keys.directory(partition)));
+    found.addAll(store.list(keys.directory(partition)));
+    return found.stream()
+        .flatMap(key -> Stream.ofNullable(keys.parse(partition, key)))
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Reads whole batches, starting with the first whose last offset is at least {@code offset}. The
+   * result may end before {@code maxBytes}, where a cached file does.
+   *
+   * @param minOneBatch whether to return the first batch even if it exceeds {@code maxBytes}
+   * @param maxOffset no batch with this or a higher offset is returned
+   * @param following the next segments in order, for read-ahead; at most 64 are used
+   */
+  public RemoteRead read(
+      RemoteSegment segment,
+      long offset,
+      int maxBytes,
+      boolean minOneBatch,
+      long maxOffset,
+      Iterable<RemoteSegment> following)
+      throws IOException {
+    return reader.read(segment, offset, maxBytes, minOneBatch, maxOffset, following);
+  }
+
+  /** Returns the first record at or above an offset with at least this timestamp, or null. */
+  public @Nullable TimestampAndOffset findTimestamp(
+      RemoteSegment segment, long timestamp, long fromOffset) throws IOException {
+    return reader.findTimestamp(segment, timestamp, fromOffset);
+  }
+
+  /**
+   * Returns the first record with the segment's largest timestamp, or null if none has a timestamp.
+   * As in a local segment, it is below {@code fromOffset} if no later record has that timestamp.
+   */
+  public @Nullable TimestampAndOffset findMaxTimestamp(RemoteSegment segment, long fromOffset)
+      throws IOException {
+    long timestamp = segment.maxTimestampMs();
+    if (timestamp < 0) {
+      return null;
+    }
+    TimestampAndOffset found = findTimestamp(segment, timestamp, fromOffset);
+    return found != null || fromOffset <= segment.startOffset()
+        ? found
+        : findTimestamp(segment, timestamp, segment.startOffset());
+  }
+
+  /** Returns the transactions whose abort markers are in a segment, in marker order. */
+  public List<AbortedTxn> abortedTxns(RemoteSegment segment) throws IOException {
+    if (segment.txnIndexEmpty()) {
+      return List.of();
+    }
+    SegmentCache.Segment objects = cache.get(segment);
+    ByteBuffer index = readIndex(objects, IndexType.TRANSACTION);
+    List<AbortedTxn> txns = AbortedTxnIndex.decode(index);
+    if (txns == null
+        || index.hasRemaining()
+        || (!txns.isEmpty()
+            && (txns.get(0).lastOffset() < segment.startOffset()
+                || txns.get(txns.size() - 1).lastOffset() > segment.endOffset()))) {
+      throw objects.damaged(IndexType.TRANSACTION, "has an invalid entry");
+    }
+    return txns;
+  }
+
+  /** Returns the snapshot file of the producers' state at the segment's end. */
+  public byte[] producerSnapshot(RemoteSegment segment) throws IOException {
+    return readOnce(segment, IndexType.PRODUCER_SNAPSHOT);
+  }
+
+  /** Returns the leader epoch checkpoint file up to the segment's end. */
+  public byte[] leaderEpochs(RemoteSegment segment) throws IOException {
+    return readOnce(segment, IndexType.LEADER_EPOCH);
+  }
+
+  /** The caller parses the result, and so only the caller could tell that it is damaged. */
+  private byte[] readOnce(RemoteSegment segment, IndexType type) throws IOException {
+    SegmentCache.Segment objects = cache.get(segment);
+    try {
+      return readIndex(objects, type).array();
+    } finally {
+      objects.discardIndex(type);
+    }
+  }
+
+  private static ByteBuffer readIndex(SegmentCache.Segment segment, IndexType type)
+      throws IOException {
+    try (DiskCache.Handle index = segment.openIndex(type)) {
+      return index == null ? ByteBuffer.allocate(0) : index.read(0, index.size());
+    }
+  }
+
+  /** Closes the store and deletes the cached files. Slices stay readable until released. */
+  @Override
+  public void close() {
+    blocks.close();
+    indexes.close();
+    store.close();
+  }
+}
