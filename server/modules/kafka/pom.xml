@@ -46,6 +46,17 @@
       <artifactId>pcollections</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Apache's records and cache of remote log metadata. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-storage</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-storage-api</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- Apache's ZooKeeper server, which the tests embed. -->
     <dependency>
       <groupId>org.apache.zookeeper</groupId>

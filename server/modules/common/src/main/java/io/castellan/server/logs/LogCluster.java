@@ -87,6 +87,10 @@ public interface LogCluster {
   CompletableFuture<Boolean> createTopic(
       String topic, List<List<Integer>> replicas, Map<String, String> config);
 
+  /** Creates a topic whose replicas are placed as those of a client's topic are. */
+  CompletableFuture<Boolean> createTopic(
+      String topic, int partitions, int replicationFactor, Map<String, String> config);
+
   /** Deletes a topic if it exists. */
   CompletableFuture<Void> deleteTopic(String topic);
 
@@ -105,10 +109,13 @@ public interface LogCluster {
   /** Returns a new client of a broker's inter-broker listener. The broker may be this one. */
   Client client(int brokerId);
 
+  /** Returns a new client with a client id of its own, for quotas and request logs. */
+  Client client(int brokerId, String clientId);
+
   /**
-   * Like {@link #client}, but a batch that it produces is appended only if its base offset is the
-   * log's end offset. Otherwise the error is OFFSET_OUT_OF_RANGE. Apache Kafka and older versions
-   * refuse every base offset but 0 with INVALID_RECORD.
+   * Like {@link #client(int)}, but a batch that it produces is appended only if its base offset is
+   * the log's end offset. Otherwise the error is OFFSET_OUT_OF_RANGE. Apache Kafka and older
+   * versions refuse every base offset but 0 with INVALID_RECORD.
    */
   Client conditionalClient(int brokerId);
 

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
@@ -28,6 +29,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -163,6 +165,14 @@ public final class BrokerLogCluster implements LogCluster {
   }
 
   @Override
+  public CompletableFuture<Boolean> createTopic(
+      String topic, int partitions, int replicationFactor, Map<String, String> config) {
+    return admin.create(
+        new ValidatedNewTopic.Spec(
+            topic, partitions, replicationFactor, Map.of(), new HashMap<>(config)));
+  }
+
+  @Override
   public CompletableFuture<Void> deleteTopic(String topic) {
     return admin.delete(topic);
   }
@@ -221,14 +231,19 @@ public final class BrokerLogCluster implements LogCluster {
 
   @Override
   public Client conditionalClient(int brokerId) {
-    BrokerClientConfig conditional =
+    return client(brokerId, CONDITIONAL_CLIENT_ID);
+  }
+
+  @Override
+  public Client client(int brokerId, String clientId) {
+    BrokerClientConfig named =
         new BrokerClientConfig(
-            CONDITIONAL_CLIENT_ID,
+            clientId,
             clientConfig.connectTimeoutMs(),
             REQUEST_TIMEOUT_MS,
             config.sockets().requestMaxBytes());
     return new OrderedClient(
-        brokerId, () -> endpoint(brokerId), network.transport(), network.codecs(), conditional);
+        brokerId, () -> endpoint(brokerId), network.transport(), network.codecs(), named);
   }
 
   @Override

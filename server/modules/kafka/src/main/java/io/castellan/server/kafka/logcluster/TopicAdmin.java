@@ -60,14 +60,19 @@ final class TopicAdmin {
 
   CompletableFuture<Boolean> create(
       String topic, List<List<Integer>> replicas, Map<String, String> config) {
-    boolean isPrivate = LogCluster.isPrivate(topic);
     Map<Integer, List<Integer>> assignments = new TreeMap<>();
     replicas.forEach(brokers -> assignments.put(assignments.size(), brokers));
     Map<String, @Nullable String> merged = new TreeMap<>();
-    if (isPrivate) {
+    if (LogCluster.isPrivate(topic)) {
       merged.putAll(PRIVATE_CONFIG);
     }
     merged.putAll(config);
+    int unset = ValidatedNewTopic.DEFAULT;
+    return create(new ValidatedNewTopic.Spec(topic, unset, unset, assignments, merged));
+  }
+
+  CompletableFuture<Boolean> create(ValidatedNewTopic.Spec spec) {
+    String topic = spec.name();
     CompletableFuture<Boolean> result = new CompletableFuture<>();
     Consumer<ErrorCode> done =
         error -> {
@@ -78,13 +83,8 @@ final class TopicAdmin {
           }
         };
     try {
-      int unset = ValidatedNewTopic.DEFAULT;
-      ValidatedNewTopic valid =
-          ValidatedNewTopic.validate(
-              new ValidatedNewTopic.Spec(topic, unset, unset, assignments, merged),
-              metadata.image(),
-              brokerConfig);
-      if (isPrivate) {
+      ValidatedNewTopic valid = ValidatedNewTopic.validate(spec, metadata.image(), brokerConfig);
+      if (LogCluster.isPrivate(topic)) {
         store.topics().createRegardless(topic, valid.replicas(), valid.config(), done);
       } else {
         store.topics().createTopic(topic, valid.replicas(), valid.config(), done);

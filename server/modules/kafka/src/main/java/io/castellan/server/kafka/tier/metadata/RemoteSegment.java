@@ -32,12 +32,33 @@ public record RemoteSegment(
     State state,
     boolean txnIndexEmpty) {
 
-  /** The stages of a segment's life. The ordinals are the values in the metadata topic. */
+  /** The stages of a segment's life. */
   public enum State {
-    COPY_STARTED,
-    COPY_FINISHED,
-    DELETE_STARTED,
-    DELETE_FINISHED
+    COPY_STARTED(0),
+    COPY_FINISHED(1),
+    DELETE_STARTED(2),
+    DELETE_FINISHED(3);
+
+    /** The value in the metadata topic. */
+    final byte id;
+
+    State(int id) {
+      this.id = (byte) id;
+    }
+
+    static State forId(byte id) {
+      for (State state : values()) {
+        if (state.id == id) {
+          return state;
+        }
+      }
+      throw new IllegalArgumentException("unknown segment state: " + id);
+    }
+
+    /** Returns whether a transition is valid. A repeated record is, because writes are retried. */
+    boolean canBecome(State next) {
+      return next == this || next.id == id + 1 || (this == COPY_STARTED && next == DELETE_STARTED);
+    }
   }
 
   /** Rejects what Apache Kafka cannot read back. */
@@ -48,6 +69,11 @@ public record RemoteSegment(
     }
     if (epochs.isEmpty()) {
       throw new IllegalArgumentException("Segment " + id + " has no leader epoch");
+    }
+    for (int i = 1; i < epochs.size(); i++) {
+      if (epochs.get(i).epoch() <= epochs.get(i - 1).epoch()) {
+        throw new IllegalArgumentException("Segment " + id + " has unordered epochs " + epochs);
+      }
     }
     epochs = List.copyOf(epochs);
   }
