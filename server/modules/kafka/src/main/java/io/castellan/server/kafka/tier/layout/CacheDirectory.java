@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.tier.layout;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
@@ -12,11 +13,18 @@ import org.slf4j.LoggerFactory;
 final class CacheDirectory {
   private static final Logger log = LoggerFactory.getLogger(CacheDirectory.class);
   private static final String SUFFIX = ".remote-cache";
+  private static final long RESERVED_BYTES = 256 << 20;
 
   private final Path path;
 
   CacheDirectory(Path path) {
     this.path = path;
+  }
+
+  /** Returns whether the disk, which the logs may share, has little space left. */
+  boolean isNearlyFull() {
+    File file = path.toFile();
+    return file.getUsableSpace() < Math.min(RESERVED_BYTES, file.getTotalSpace() / 10);
   }
 
   /** Creates an empty file that only this user can read, because it may hold decrypted records. */

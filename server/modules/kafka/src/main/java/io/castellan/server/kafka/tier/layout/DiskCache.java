@@ -16,6 +16,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The least recently used file is evicted first. A file that is open or being downloaded is
  * never evicted. Read-ahead may take half of the cache, and until it is read or abandoned only a
- * reader that finds no other room evicts it.
+ * reader that finds no other room evicts it. While the disk is nearly full, the cache shrinks and
+ * does not read ahead.
  */
 final class DiskCache {
   /** Bounds the heap if the files are small. */
@@ -45,6 +47,7 @@ final class DiskCache {
   }
 
   private final CacheDirectory directory;
+  private final BooleanSupplier isDiskFull;
   private final Executor downloads;
   private final String sizeKey;
   private final Map<Key, Entry> entries = new HashMap<>();
@@ -62,9 +65,18 @@ final class DiskCache {
   private int openFiles;
   private volatile boolean closed;
 
+  /** As of the latest download. */
+  private volatile boolean wasDiskFull;
+
   /** Creates a cache whose capacity is set by the config key {@code sizeKey}. */
-  DiskCache(CacheDirectory directory, Executor downloads, String sizeKey, long capacity) {
+  DiskCache(
+      CacheDirectory directory,
+      BooleanSupplier isDiskFull,
+      Executor downloads,
+      String sizeKey,
+      long capacity) {
     this.directory = directory;
+    this.isDiskFull = isDiskFull;
     this.downloads = downloads;
     this.sizeKey = sizeKey;
     this.capacity = capacity;
@@ -121,6 +133,7 @@ final class DiskCache {
       }
       expireReadAhead();
       if (closed
+          || wasDiskFull
           || aheadBytes + size > capacity / 2
           || ahead.size() >= MAX_FILES / 2
           || !evict(idle, size)) {
@@ -201,7 +214,7 @@ final class DiskCache {
   }
 
   /** Evicts from a queue until there is room for a file, and returns whether there is. */
-  private boolean evict(Set<Entry> queue, int size) {
+  private boolean evict(Set<Entry> queue, long size) {
     while (usedBytes > capacity - size || entries.size() >= MAX_FILES) {
       Entry victim = queue.stream().filter(entry -> entry.users == 0).findFirst().orElse(null);
       if (victim == null) {
@@ -210,6 +223,17 @@ final class DiskCache {
       drop(victim);
     }
     return true;
+  }
+
+  private void shrink(long bytes) {
+    synchronized (this) {
+      long room = capacity - usedBytes;
+      long wanted = room + Math.min(bytes, usedBytes);
+      if (!evict(idle, wanted)) {
+        evict(ahead, wanted);
+      }
+    }
+    deleteGarbage();
   }
 
   private void dequeue(Entry entry) {
@@ -285,6 +309,10 @@ final class DiskCache {
 
     private Path load(Loader loader) throws IOException {
       checkOpen();
+      wasDiskFull = isDiskFull.getAsBoolean();
+      if (wasDiskFull) {
+        shrink(2L * size);
+      }
       Path created = directory.createFile();
       path = created;
       try (FileChannel file =

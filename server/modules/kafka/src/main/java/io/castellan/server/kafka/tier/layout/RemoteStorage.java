@@ -80,10 +80,19 @@ public final class RemoteStorage implements AutoCloseable {
         new CacheDirectory(Objects.requireNonNullElse(config.cachePath, cacheDirectory));
     directory.clear();
     blocks =
-        new DiskCache(directory, downloads, "rsm.config.fetch.chunk.cache.size", config.cacheBytes);
+        new DiskCache(
+            directory,
+            directory::isNearlyFull,
+            downloads,
+            "rsm.config.fetch.chunk.cache.size",
+            config.cacheBytes);
     indexes =
         new DiskCache(
-            directory, downloads, "remote.log.index.file.cache.total.size.bytes", indexCacheBytes);
+            directory,
+            directory::isNearlyFull,
+            downloads,
+            "remote.log.index.file.cache.total.size.bytes",
+            indexCacheBytes);
     ManifestCache manifests = new ManifestCache(store, keys, config.keyRing, downloads);
     cache = new SegmentCache(store, blockBytes, manifests, blocks, indexes);
     uploader = new SegmentUploader(store, config, keys, directory);

@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -167,6 +168,26 @@ class RemoteCacheTest {
       StorageFixture.take(read);
     }
     assertArrayEquals(local.log(), StorageFixture.readAll(storage, segment, 0));
+  }
+
+  @Test
+  void nearlyFullDiskShrinksTheCacheAndStopsReadAhead() throws IOException {
+    AtomicBoolean full = new AtomicBoolean();
+    DiskCache cache =
+        new DiskCache(
+            new CacheDirectory(fixture.cache), full::get, Runnable::run, "size", Long.MAX_VALUE);
+    DiskCache.Loader loader = file -> FileRanges.append(file, new byte[100], 0, 100);
+    for (int block = 0; block < 8; block++) {
+      full.set(block >= 5);
+      cache.open(new DiskCache.Key(segment.id(), block), 100, loader).close();
+    }
+
+    assertEquals(200, fixture.cachedBytes());
+    assertFalse(cache.prefetch(new DiskCache.Key(segment.id(), 8), 100, loader));
+    full.set(false);
+    cache.open(new DiskCache.Key(segment.id(), 8), 100, loader).close();
+    assertTrue(cache.prefetch(new DiskCache.Key(segment.id(), 9), 100, loader));
+    assertEquals(400, fixture.cachedBytes());
   }
 
   @Test
