@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.tier.layout;
 
+import io.castellan.kafka.protocol.Uuid;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
@@ -12,7 +13,14 @@ import org.slf4j.LoggerFactory;
 /** The directory of the cached and temporary files. It is created on first use. Thread-safe. */
 final class CacheDirectory {
   private static final Logger log = LoggerFactory.getLogger(CacheDirectory.class);
-  private static final String SUFFIX = ".remote-cache";
+
+  /**
+   * The directory may be Apache Kafka's index cache. Apache Kafka fails to start if a name there
+   * does not begin with an offset and a segment id.
+   */
+  private static final String PREFIX = "0_" + Uuid.ZERO + ".";
+
+  private static final String SUFFIX = ".remote-cache.tmp";
   private static final long RESERVED_BYTES = 256 << 20;
 
   private final Path path;
@@ -33,7 +41,7 @@ final class CacheDirectory {
       if (!Files.isDirectory(path)) {
         Files.createDirectories(path);
       }
-      return Files.createTempFile(path, "", SUFFIX);
+      return Files.createTempFile(path, PREFIX, SUFFIX);
     } catch (IOException e) {
       throw new IOException("Cannot create a file in the remote read cache " + path + ": " + e, e);
     }

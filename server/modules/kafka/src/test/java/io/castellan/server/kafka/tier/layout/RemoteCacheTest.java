@@ -206,7 +206,8 @@ class RemoteCacheTest {
     Path path = Files.createDirectory(directory.resolve("elsewhere"));
     Path other = Files.createFile(path.resolve("other"));
     StorageFixture.readAll(fixture.open("fetch.chunk.cache.path=" + path), segment, 990);
-    assertTrue(StorageFixture.files(path).size() > 1);
+    String name = StorageFixture.files(path).get(0).getFileName().toString();
+    assertTrue(name.matches("\\d+_[\\w-]{22}\\..*\\.tmp"), "Apache Kafka cannot parse " + name);
 
     fixture.open("fetch.chunk.cache.path=" + path);
 

@@ -95,6 +95,17 @@ class RemoteReadTest {
     assertEquals(new TimestampAndOffset(130, 1018, -1), storage.findTimestamp(remote, 125, 0));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void passesOverASegmentThatCompactionEmptied(boolean compression) throws IOException {
+    RemoteStorage configured = fixture.open("compression.enabled=" + compression);
+    RemoteSegment empty = fixture.copy(configured, new TestSegment(500).gap(10));
+
+    assertEquals(new RemoteRead(null, 510), StorageFixture.read(configured, empty, 500, 1));
+    assertEquals(new RemoteRead(null, 510), StorageFixture.read(configured, empty, 505, 1));
+    assertNull(configured.findTimestamp(empty, 0, 0));
+  }
+
   @Test
   void searchesByTimestamp() throws IOException {
     TestSegment unordered = new TestSegment(0);
