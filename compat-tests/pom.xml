@@ -85,6 +85,22 @@
       <artifactId>kafka-streams</artifactId>
       <scope>test</scope>
     </dependency>
+    <!-- Apache's reader of __remote_log_metadata, and its interface for remote storage plug-ins. -->
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-storage</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-storage-api</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-server-common</artifactId>
+      <scope>test</scope>
+    </dependency>
     <!-- A KDC in the test's own process, without its command line and its remote administration. -->
     <dependency>
       <groupId>org.apache.kerby</groupId>

@@ -45,6 +45,10 @@ public enum ApacheRelease {
   KAFKA_4_4_0("kafka", "4.4.0"),
   /** The tools of Kafka 4.4.0, without the server. */
   TOOLS_4_4_0("tools", "4.4.0"),
+  /** The remote storage plug-in of Kafka 4.4.0's own tests, without the server. */
+  STORAGE_FIXTURES_4_4_0("storage-fixtures", "4.4.0"),
+  /** Aiven's remote storage plug-in for Apache Kafka. */
+  AIVEN_1_0_0("aiven", "1.0.0"),
   /** Kafka Streams, with the client library of the same release. */
   STREAMS_2_7_2("streams", "2.7.2"),
   STREAMS_3_4_1("streams", "3.4.1"),

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,6 +19,8 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.header.Header;
+import org.apache.kafka.common.header.internals.RecordHeader;
 import org.apache.kafka.common.serialization.LongDeserializer;
 import org.apache.kafka.common.serialization.LongSerializer;
 
@@ -26,7 +29,7 @@ import org.apache.kafka.common.serialization.LongSerializer;
  * through broker failures. Afterwards this class verifies that every acknowledged number is stored
  * at the offset that the broker returned, in order and without duplicates.
  */
-final class AckedRecordDurabilityVerifier implements AutoCloseable {
+public final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private static final Duration READ_TIMEOUT = Await.scaledTimeout(60);
 
   private final String bootstrap;
@@ -37,9 +40,10 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
   private final AtomicBoolean stopping = new AtomicBoolean();
   private final AtomicReference<Exception> failure = new AtomicReference<>();
   private volatile Duration pause = Duration.ZERO;
+  private volatile List<Header> padding = List.of();
 
   /** Creates the verifier and starts producing records without keys to the topic. */
-  AckedRecordDurabilityVerifier(String bootstrap, String topic, int partitions) {
+  public AckedRecordDurabilityVerifier(String bootstrap, String topic, int partitions) {
     this(bootstrap, topic, partitions, 0);
   }
 
@@ -78,7 +82,8 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
       for (long number = 0; !stopping.get(); number++) {
         long sent = number;
         producer.send(
-            new ProducerRecord<>(topic, partition, keyCount == 0 ? null : sent % keyCount, sent),
+            new ProducerRecord<Long, Long>(
+                topic, partition, keyCount == 0 ? null : sent % keyCount, sent, padding),
             (record, e) -> {
               if (e == null) {
                 offsets.put(sent, record.offset());
@@ -99,8 +104,15 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
   }
 
   /** Pauses after each flush from now on, to leave CPU time to servers that are starting. */
-  void throttle(Duration pause) {
+  public void throttle(Duration pause) {
     this.pause = pause;
+  }
+
+  /** Gives each record a header of this size from now on, to fill large segments. */
+  public void pad(int bytes) {
+    byte[] filler = new byte[bytes];
+    new Random(bytes).nextBytes(filler);
+    padding = List.of(new RecordHeader("padding", filler));
   }
 
   /** Returns the number of records acknowledged so far. */
@@ -112,7 +124,7 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
    * Waits until this many more records are acknowledged, or a send fails. The failure is reported
    * by {@link #stopAndVerify}.
    */
-  void awaitMore(long more) {
+  public void awaitMore(long more) {
     long target = count() + more;
     Await.until(
         more + " more records",
@@ -125,7 +137,7 @@ final class AckedRecordDurabilityVerifier implements AutoCloseable {
    *
    * @return for each partition, a map from offset to the number in that record's value
    */
-  List<Map<Long, Long>> stopAndVerify() {
+  public List<Map<Long, Long>> stopAndVerify() {
     stop();
     assertEquals(null, failure.get(), "a send failed");
     List<Map<Long, Long>> contents = new ArrayList<>();

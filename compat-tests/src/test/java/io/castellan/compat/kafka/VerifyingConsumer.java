@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * Consumes a topic while it is being written, and verifies that every record it received is still
  * in the log at the end. Consumers must only see committed records.
  */
-final class VerifyingConsumer implements AutoCloseable {
+public final class VerifyingConsumer implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final String bootstrap;
@@ -32,7 +32,7 @@ final class VerifyingConsumer implements AutoCloseable {
   private final Thread thread = new Thread(this::read, "live-reader");
 
   /** Creates the consumer and starts reading the topic on a background thread. */
-  VerifyingConsumer(String bootstrap, String topic, int partitions) {
+  public VerifyingConsumer(String bootstrap, String topic, int partitions) {
     this.bootstrap = bootstrap;
     this.partitions =
         IntStream.range(0, partitions).mapToObj(i -> new TopicPartition(topic, i)).toList();
@@ -68,7 +68,7 @@ final class VerifyingConsumer implements AutoCloseable {
   /**
    * Waits until the consumer has caught up, and asserts that it received exactly the given records.
    */
-  void stopAndVerify(List<Map<Long, Long>> expected) {
+  public void stopAndVerify(List<Map<Long, Long>> expected) {
     long count = expected.stream().mapToLong(Map::size).sum();
     Await.until(
         "a consumer to read " + count + " records",

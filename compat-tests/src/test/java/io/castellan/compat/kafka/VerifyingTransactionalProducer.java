@@ -27,7 +27,7 @@ import org.apache.kafka.common.serialization.LongSerializer;
  * <p>After any error, this class creates a new producer with the same transactional id, as
  * applications do. That completes any transaction that the old producer left open.
  */
-final class VerifyingTransactionalProducer implements AutoCloseable {
+public final class VerifyingTransactionalProducer implements AutoCloseable {
   private final String bootstrap;
   private final String topic;
   private final int partitions;
@@ -43,7 +43,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
   private long number;
 
   /** Creates the producer and starts writing transactions on a background thread. */
-  VerifyingTransactionalProducer(String bootstrap, String topic, int partitions) {
+  public VerifyingTransactionalProducer(String bootstrap, String topic, int partitions) {
     this.bootstrap = bootstrap;
     this.topic = topic;
     this.partitions = partitions;
@@ -101,12 +101,12 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
   }
 
   /** Pauses after each transaction from now on, to leave CPU time to servers that are starting. */
-  void throttle(Duration pause) {
+  public void throttle(Duration pause) {
     this.pause = pause;
   }
 
   /** Waits until a transaction that starts after this call has been committed. */
-  void awaitCommit() {
+  public void awaitCommit() {
     int target = committed.size() + 2;
     try {
       Await.until("a commit", Duration.ofSeconds(90), () -> committed.size() >= target);
@@ -120,7 +120,7 @@ final class VerifyingTransactionalProducer implements AutoCloseable {
    *
    * @return for each partition, a map from offset to the transaction number in that record's value
    */
-  List<Map<Long, Long>> stopAndVerify() {
+  public List<Map<Long, Long>> stopAndVerify() {
     stopping = true;
     Await.until("the final commit", Duration.ofSeconds(90), () -> !writer.isAlive());
     List<Map<Long, Long>> contents = new ArrayList<>();

@@ -1,0 +1,8 @@
+/**
+ * Tests of tiered storage (KIP-405) with brokers as processes: scenarios that pass on both Apache
+ * Kafka and Castellan, a swap of one for the other, and faults of the store and the brokers.
+ */
+@NullMarked
+package io.castellan.compat.tier;
+
+import org.jspecify.annotations.NullMarked;
