@@ -10,13 +10,14 @@ import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 
 /**
- * Reads the topic with read_committed, and passes every record to a {@link
+ * Reads a topic with read_committed, and passes every record to a {@link
  * ExactlyOnceInOrderChecker}.
  */
 final class ConsumerWorkload extends SoakClientWorkload {
@@ -28,13 +29,17 @@ final class ConsumerWorkload extends SoakClientWorkload {
      * Joins a group, reads from the committed offsets for a while, and leaves again. It therefore
      * reads records that have been through a fault since they were acknowledged.
      */
-    INTERMITTENT_GROUP
+    INTERMITTENT_GROUP,
+    /** Reads the tiered topic, each record only after it has left its leader's disk. */
+    REMOTE
   }
 
   private static final Duration POLL_TIMEOUT = Duration.ofMillis(500);
   private static final Duration MEMBERSHIP = Duration.ofSeconds(15);
   private static final Duration ABSENCE = Duration.ofSeconds(25);
+  private static final Duration REMOTE_ABSENCE = Duration.ofSeconds(8);
 
+  private final SoakCluster cluster;
   private final Mode mode;
   private final Map<String, Object> config;
   private final ExactlyOnceInOrderChecker checker = new ExactlyOnceInOrderChecker();
@@ -46,13 +51,19 @@ final class ConsumerWorkload extends SoakClientWorkload {
   private final Map<Integer, Long> committedOffsets = new HashMap<>();
 
   ConsumerWorkload(SoakCluster cluster, Mode mode) {
-    super(mode == Mode.TAIL ? "consumer-tail" : "consumer-group");
+    super(
+        switch (mode) {
+          case TAIL -> "consumer-tail";
+          case INTERMITTENT_GROUP -> "consumer-group";
+          case REMOTE -> "consumer-remote";
+        });
+    this.cluster = cluster;
     this.mode = mode;
     config = cluster.clientConfig();
     config.put("isolation.level", "read_committed");
     config.put("enable.auto.commit", false);
     config.put("max.poll.records", 10_000);
-    if (mode == Mode.TAIL) {
+    if (mode != Mode.INTERMITTENT_GROUP) {
       config.put("auto.offset.reset", "none");
     } else {
       config.put("auto.offset.reset", "earliest");
@@ -60,6 +71,10 @@ final class ConsumerWorkload extends SoakClientWorkload {
       config.put("session.timeout.ms", 10_000);
       config.put("default.api.timeout.ms", 10_000);
     }
+  }
+
+  String topic() {
+    return mode == Mode.REMOTE ? SoakCluster.TIERED_TOPIC : SoakCluster.TOPIC;
   }
 
   @Override
@@ -70,9 +85,11 @@ final class ConsumerWorkload extends SoakClientWorkload {
         switch (mode) {
           case TAIL -> tail(consumer);
           case INTERMITTENT_GROUP -> readAsGroupMember(consumer);
+          case REMOTE -> readRemotePart(consumer);
         }
       }
-      for (long i = 0; i < ABSENCE.toSeconds() && !isStopping(); i++) {
+      Duration absence = mode == Mode.REMOTE ? REMOTE_ABSENCE : ABSENCE;
+      for (long i = 0; i < absence.toSeconds() && !isStopping(); i++) {
         TimeUnit.SECONDS.sleep(1);
       }
     }
@@ -87,6 +104,25 @@ final class ConsumerWorkload extends SoakClientWorkload {
     partitions.forEach(partition -> consumer.seek(partition, 0));
     while (!isStopping()) {
       consumer.poll(POLL_TIMEOUT).forEach(this::check);
+    }
+  }
+
+  private void readRemotePart(KafkaConsumer<byte[], byte[]> consumer) throws InterruptedException {
+    for (int index = 0; index < SoakCluster.PARTITIONS; index++) {
+      TopicPartition partition = new TopicPartition(topic(), index);
+      long localStart = cluster.localStart(partition);
+      long next = checkedOffsets.getOrDefault(index, 0L);
+      consumer.assign(List.of(partition));
+      consumer.seek(partition, next);
+      while (next < localStart && !isStopping()) {
+        ConsumerRecords<byte[], byte[]> records = consumer.poll(POLL_TIMEOUT);
+        records.records(partition).stream()
+            .filter(record -> record.offset() < localStart)
+            .forEach(this::check);
+        // Unlike position(), this does not block while the leader is unknown.
+        OffsetAndMetadata after = records.nextOffsets().get(partition);
+        next = after == null ? next : after.offset();
+      }
     }
   }
 

@@ -19,8 +19,8 @@ final class IdempotentProducerWorkload extends ProducerWorkload {
   private final Map<String, Object> config;
   private volatile long lastAcknowledged;
 
-  IdempotentProducerWorkload(SoakCluster cluster, String compressionType) {
-    super("producer-" + compressionType);
+  IdempotentProducerWorkload(SoakCluster cluster, String topic, String compressionType) {
+    super(topic, compressionType);
     config = cluster.clientConfig();
     config.put("acks", "all");
     config.put("enable.idempotence", true);
@@ -43,8 +43,7 @@ final class IdempotentProducerWorkload extends ProducerWorkload {
           byte[] value = new SequenceNumberedSoakRecord(name(), number, number - 1, false).encode();
           for (int partition = 0; partition < SoakCluster.PARTITIONS; partition++) {
             producer.send(
-                new ProducerRecord<>(SoakCluster.TOPIC, partition, null, value),
-                this::onCompletion);
+                new ProducerRecord<>(topic(), partition, null, value), this::onCompletion);
           }
         }
         TimeUnit.SECONDS.sleep(2);

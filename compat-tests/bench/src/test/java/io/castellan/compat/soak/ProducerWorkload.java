@@ -5,8 +5,15 @@ package io.castellan.compat.soak;
  * partition.
  */
 abstract class ProducerWorkload extends SoakClientWorkload {
-  ProducerWorkload(String name) {
-    super(name);
+  private final String topic;
+
+  ProducerWorkload(String topic, String kind) {
+    super((topic.equals(SoakCluster.TIERED_TOPIC) ? "tiered-" : "producer-") + kind);
+    this.topic = topic;
+  }
+
+  final String topic() {
+    return topic;
   }
 
   /** Returns the highest record sequence number that has been acknowledged in all partitions. */

@@ -8,6 +8,7 @@ import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerLogErrorScanner;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.tier.TierConfig;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,10 +19,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.ListOffsetsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.zookeeper.client.ZKClientConfig;
 
 /**
@@ -32,6 +37,7 @@ import org.apache.zookeeper.client.ZKClientConfig;
 final class SoakCluster implements AutoCloseable {
   static final List<Integer> NODE_IDS = List.of(1, 2, 3);
   static final String TOPIC = "soak";
+  static final String TIERED_TOPIC = "soak-tiered";
   static final int PARTITIONS = 3;
   static final Duration RECOVERY_TIMEOUT = Duration.ofMinutes(3);
 
@@ -43,7 +49,12 @@ final class SoakCluster implements AutoCloseable {
 
   private static final int SEGMENT_BYTES = 4 << 20;
   private static final Set<String> TOPICS =
-      Set.of(TOPIC, "__consumer_offsets", "__transaction_state");
+      Set.of(
+          TOPIC,
+          TIERED_TOPIC,
+          "__consumer_offsets",
+          "__transaction_state",
+          "__remote_log_metadata");
 
   private final Path directory;
   private final List<String> namespaces;
@@ -65,6 +76,7 @@ final class SoakCluster implements AutoCloseable {
                 .collect(Collectors.joining(",")));
     keyStore = key.keys();
     trustStore = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), key);
+    Files.createDirectory(directory.resolve("store"));
     for (int id : NODE_IDS) {
       Files.writeString(
           Files.createDirectories(directory(id).resolve("zookeeper")).resolve("myid"), id + "\n");
@@ -122,7 +134,11 @@ final class SoakCluster implements AutoCloseable {
                 "offsets.topic.num.partitions=3",
                 "offsets.topic.segment.bytes=1048576",
                 "transaction.state.log.num.partitions=3",
-                "transaction.state.log.segment.bytes=1048576"));
+                "transaction.state.log.segment.bytes=1048576",
+                "remote.log.manager.task.interval.ms=2000",
+                "rlmm.config.remote.log.metadata.topic.num.partitions=3"));
+    lines.addAll(TierConfig.AIVEN);
+    lines.addAll(TierConfig.directory(directory.resolve("store")));
     String listeners = "listeners=CLIENT://node" + id + ":9092,INTERNAL://node" + id + ":9093";
     if (MetadataMode.isKraft()) {
       lines.addAll(
@@ -268,7 +284,7 @@ final class SoakCluster implements AutoCloseable {
     ServerLogErrorScanner.of().check("Node " + id, node(id).output());
   }
 
-  void createTopic() {
+  void createTopics() {
     NewTopic topic =
         new NewTopic(TOPIC, PARTITIONS, (short) NODE_IDS.size())
             .configs(
@@ -277,14 +293,43 @@ final class SoakCluster implements AutoCloseable {
                     Integer.toString(RETENTION_BYTES),
                     "segment.bytes",
                     Integer.toString(SEGMENT_BYTES)));
+    // Every record moves to the store within half a minute, and stays there for ten minutes.
+    NewTopic tiered =
+        new NewTopic(TIERED_TOPIC, PARTITIONS, (short) NODE_IDS.size())
+            .configs(
+                Map.of(
+                    "remote.storage.enable", "true",
+                    "local.retention.ms", "5000",
+                    "segment.ms", "10000",
+                    "retention.ms", "600000"));
     Await.until(
         "all brokers to register",
         RECOVERY_TIMEOUT,
         () -> admin.describeCluster().nodes().get().size() == NODE_IDS.size());
-    admin.createTopics(List.of(topic)).all().toCompletionStage().toCompletableFuture().join();
+    admin
+        .createTopics(List.of(topic, tiered))
+        .all()
+        .toCompletionStage()
+        .toCompletableFuture()
+        .join();
   }
 
-  /** Waits until every replica of the test topic and the internal topics is in sync. */
+  /** Returns the offset from which a partition's leader has local segments, or 0 during a fault. */
+  long localStart(TopicPartition partition) throws InterruptedException {
+    try {
+      return admin
+          .listOffsets(
+              Map.of(partition, OffsetSpec.earliestLocal()),
+              new ListOffsetsOptions().timeoutMs(10_000))
+          .partitionResult(partition)
+          .get()
+          .offset();
+    } catch (ExecutionException unreachable) {
+      return 0;
+    }
+  }
+
+  /** Waits until every replica of the test topics and the internal topics is in sync. */
   void awaitFullIsr() {
     Await.until(
         "all replicas to rejoin the ISR",

@@ -43,9 +43,11 @@ final class SoakMain {
   private SoakMain(SoakCluster cluster) {
     this.cluster = cluster;
     for (String compressionType : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
-      producers.add(new IdempotentProducerWorkload(cluster, compressionType));
+      producers.add(new IdempotentProducerWorkload(cluster, SoakCluster.TOPIC, compressionType));
     }
-    producers.add(new TransactionalProducerWorkload(cluster));
+    producers.add(new TransactionalProducerWorkload(cluster, SoakCluster.TOPIC));
+    producers.add(new IdempotentProducerWorkload(cluster, SoakCluster.TIERED_TOPIC, "lz4"));
+    producers.add(new TransactionalProducerWorkload(cluster, SoakCluster.TIERED_TOPIC));
     for (ConsumerWorkload.Mode mode : ConsumerWorkload.Mode.values()) {
       consumers.add(new ConsumerWorkload(cluster, mode));
     }
@@ -98,7 +100,7 @@ final class SoakMain {
   }
 
   private void startWorkloads() {
-    cluster.createTopic();
+    cluster.createTopics();
     workloads.forEach(SoakClientWorkload::start);
     workloads.forEach(workload -> workload.await("to start", () -> workload.completed() > 0));
     cluster.awaitFullIsr();
@@ -134,7 +136,7 @@ final class SoakMain {
     for (int i = 0; i < before.length; i++) {
       SoakClientWorkload workload = workloads.get(i);
       long completed = before[i];
-      // Do not require progress from consumers, because one of them pauses on purpose. Only check
+      // Do not require progress from consumers, because some of them pause on purpose. Only check
       // that they have not failed.
       workload.await(
           "to make progress",
@@ -161,7 +163,9 @@ final class SoakMain {
         .filter(workload -> !consumers.contains(workload))
         .forEach(SoakClientWorkload::stop);
     for (ConsumerWorkload consumer : consumers) {
-      producers.forEach(consumer::verifyAllReceived);
+      producers.stream()
+          .filter(producer -> producer.topic().equals(consumer.topic()))
+          .forEach(consumer::verifyAllReceived);
     }
     consumers.forEach(SoakClientWorkload::stop);
     SoakCluster.NODE_IDS.forEach(cluster::checkNode);

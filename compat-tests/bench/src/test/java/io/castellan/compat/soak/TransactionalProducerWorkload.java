@@ -17,8 +17,8 @@ final class TransactionalProducerWorkload extends ProducerWorkload {
   private long number;
   private volatile long lastCommitted;
 
-  TransactionalProducerWorkload(SoakCluster cluster) {
-    super("producer-transactional");
+  TransactionalProducerWorkload(SoakCluster cluster, String topic) {
+    super(topic, "transactional");
     config = cluster.clientConfig();
     config.put("transactional.id", name());
     config.put("compression.type", "lz4");
@@ -63,7 +63,7 @@ final class TransactionalProducerWorkload extends ProducerWorkload {
         new SequenceNumberedSoakRecord(name(), number, lastCommitted, number % 3 == 0);
     producer.beginTransaction();
     for (int partition = 0; partition < SoakCluster.PARTITIONS; partition++) {
-      producer.send(new ProducerRecord<>(SoakCluster.TOPIC, partition, null, record.encode()));
+      producer.send(new ProducerRecord<>(topic(), partition, null, record.encode()));
     }
     if (record.aborted()) {
       // Flush first, so that the aborted records reach the log.
