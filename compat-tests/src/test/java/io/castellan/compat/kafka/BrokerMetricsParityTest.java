@@ -94,6 +94,8 @@ class BrokerMetricsParityTest {
         .filter(name -> name.matches(".*(BrokerTopicMetrics|ErrorsPerSec).*"))
         .forEach(names::add);
     names.removeIf(name -> !COMPARED.matcher(name).matches());
+    // An idle KRaft controller appends a record twice a second, so this depends on timing.
+    names.removeIf(name -> name.contains("name=LastCommittedRecordOffset,"));
     List<String> differences = new ArrayList<>();
     for (String name : names) {
       // Apache Kafka creates a per-topic meter only at its first event, so a missing meter counts

@@ -1,5 +1,7 @@
 package io.castellan.server.kafka.kraft;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.metrics.ControllerMetrics;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
@@ -34,6 +36,7 @@ public final class ControllerMonitoring implements ServerMetricsReader, AutoClos
     registry.declareLazily(
         unused -> {
           node.declareMetrics(registry);
+          requireNonNull(node.controllers().local()).declareMetrics(registry);
           node.replicationStats().declareControllerMetrics(registry);
           new ControllerMetrics(node::isActiveController, () -> node.image().cluster())
               .declare(registry);

@@ -69,7 +69,7 @@ public record EnvelopeHandler(
                   new Principal(principal.type(), principal.name())),
               principal.tokenAuthenticated());
       dispatch(
-          served.binding(),
+          served,
           new RequestContext(
               header,
               client,
@@ -85,41 +85,40 @@ public record EnvelopeHandler(
     }
   }
 
-  private <Q extends Record, R extends Record> void dispatch(
-      KafkaApiHandlerBinding<Q, R> binding,
+  private void dispatch(
+      KafkaApiHandlerRegistry.ServedApi served,
       RequestContext context,
       KafkaRequestResponder<Envelope.Response> responder) {
     int epoch = activeEpoch.getAsInt();
-    Q request;
+    KafkaApiHandlerBinding<?, ?> binding = served.binding();
+    Record request;
     try {
       request = context.decode(codecs.of(binding.requestType(), context.version()));
     } catch (RequestLimitExceededException e) {
       responder.send(failure(ErrorCode.POLICY_VIOLATION));
       return;
     }
-    binding
-        .handler()
-        .handle(
-            context,
-            request,
-            new CallbackResponder<>(
-                response -> {
-                  context.releaseFrame();
-                  if (activeEpoch.getAsInt() != epoch) {
-                    // The broker retries, which its client would not do after NOT_CONTROLLER from
-                    // some APIs.
-                    responder.send(failure(ErrorCode.NOT_CONTROLLER));
-                  } else {
-                    responder.send(
-                        response == null
-                            ? failure(ErrorCode.UNKNOWN_SERVER_ERROR)
-                            : wrap(context, binding.responseType(), response));
-                  }
-                }));
+    served.call(
+        context,
+        request,
+        response -> {
+          context.releaseFrame();
+          if (activeEpoch.getAsInt() != epoch) {
+            // The broker retries, which its client would not do after NOT_CONTROLLER from
+            // some APIs.
+            responder.send(failure(ErrorCode.NOT_CONTROLLER));
+          } else {
+            responder.send(
+                response == null
+                    ? failure(ErrorCode.UNKNOWN_SERVER_ERROR)
+                    : wrap(context, binding.responseType(), response));
+          }
+        });
   }
 
   private <R extends Record> Envelope.Response wrap(
-      RequestContext context, Class<R> type, R response) {
+      RequestContext context, Class<R> type, Record body) {
+    R response = type.cast(body);
     ByteBuf out = Unpooled.buffer();
     new ResponseHeader(context.header().correlationId())
         .write(out, context.api().responseHeaderVersion(context.version()));

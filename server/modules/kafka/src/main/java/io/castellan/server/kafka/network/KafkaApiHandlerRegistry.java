@@ -5,8 +5,11 @@ import io.castellan.server.metrics.MetricRegistry;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,12 +41,33 @@ public final class KafkaApiHandlerRegistry {
     public boolean serves(int version) {
       return version >= minVersion && version <= maxVersion;
     }
+
+    /**
+     * Handles and counts a request that has no connection of its own. {@code done} receives null in
+     * place of a closed connection.
+     */
+    public void call(RequestContext context, Record request, Consumer<@Nullable Record> done) {
+      RequestMetrics.Requests counts = metrics.forRequest(request);
+      long startNanos = System.nanoTime();
+      counts.onRequest(context.version());
+      binding.call(
+          context,
+          request,
+          response -> {
+            if (response != null) {
+              counts.onResponse(response, context.version());
+            }
+            counts.onCompleted(System.nanoTime() - startNanos);
+            done.accept(response);
+          });
+    }
   }
 
   private final Map<ApiKey, ServedApi> table = new EnumMap<>(ApiKey.class);
 
   private final Map<ApiKey, Short> maxAdvertisedVersions = new ConcurrentHashMap<>();
   private volatile @Nullable PeerUpgrade peerUpgrade;
+  private Collection<ServedApi> controllerApis = List.of();
 
   /** Starts to serve the request that no ApiVersions response lists. May be called at any time. */
   public void setPeerUpgrade(PeerUpgrade upgrade) {
@@ -119,9 +143,18 @@ public final class KafkaApiHandlerRegistry {
     return Collections.unmodifiableCollection(table.values());
   }
 
+  /** Adds the requests of this node's controller to the request metrics, as Apache Kafka does. */
+  public void includeInMetrics(KafkaApiHandlerRegistry controller) {
+    controllerApis = controller.servedApis();
+  }
+
   /** Declares the metrics of every API and its handler. Call after all handlers are registered. */
   public void declareMetrics(MetricRegistry registry) {
-    RequestMetrics.declare(registry, servedApis().stream().map(ServedApi::metrics).toList());
+    RequestMetrics.declare(
+        registry,
+        Stream.concat(servedApis().stream(), controllerApis.stream())
+            .map(ServedApi::metrics)
+            .toList());
     servedApis().forEach(served -> served.binding().handler().declareMetrics(registry));
   }
 }

@@ -1,5 +1,8 @@
 package io.castellan.server.kafka.network;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.toList;
+
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
@@ -10,8 +13,10 @@ import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.ReadOnlyHistogram;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -64,8 +69,11 @@ public final class RequestMetrics {
   /**
    * The metrics that are reported for one request type, which is the value of the {@code request}
    * label.
+   *
+   * @param isAggregate whether other request types have the same parts, and advance their windows
    */
-  private record RequestType(String name, List<Requests> parts) implements ReadOnlyHistogram {
+  private record RequestType(String name, List<Requests> parts, boolean isAggregate)
+      implements ReadOnlyHistogram {
     @Override
     public SummaryMetricSnapshot read() {
       return parts.stream()
@@ -76,10 +84,8 @@ public final class RequestMetrics {
 
     @Override
     public void advanceWindow() {
-      // Advance the latency histogram's time window only for a metric of a single request type. An
-      // aggregate metric shares the histograms of its parts, which advance their own windows.
-      if (parts.size() == 1) {
-        parts.get(0).micros.advanceWindow();
+      if (!isAggregate) {
+        parts.forEach(part -> part.micros.advanceWindow());
       }
     }
   }
@@ -101,8 +107,10 @@ public final class RequestMetrics {
         : clients;
   }
 
-  /** Registers the request metrics of every API that the broker serves. */
-  static void declare(MetricRegistry registry, List<RequestMetrics> apis) {
+  /** Registers request metrics. Those of the same API are added up. */
+  static void declare(MetricRegistry registry, List<RequestMetrics> all) {
+    Collection<List<RequestMetrics>> apis =
+        all.stream().collect(groupingBy(each -> each.api, TreeMap::new, toList())).values();
     MBeanNamePrefix type = new MBeanNamePrefix("kafka.network", "RequestMetrics");
     List<RequestType> requestTypes = apis.stream().flatMap(RequestMetrics::requestTypes).toList();
     registry
@@ -128,14 +136,18 @@ public final class RequestMetrics {
             count -> count.value.getAsLong());
   }
 
-  private Stream<RequestType> requestTypes() {
-    String name = api.displayName();
-    return followers == null
-        ? Stream.of(new RequestType(name, List.of(clients)))
+  private static Stream<RequestType> requestTypes(List<RequestMetrics> sameApi) {
+    String name = sameApi.get(0).api.displayName();
+    List<Requests> clients = sameApi.stream().map(each -> each.clients).toList();
+    List<Requests> followers =
+        sameApi.stream().flatMap(each -> Stream.ofNullable(each.followers)).toList();
+    return followers.isEmpty()
+        ? Stream.of(new RequestType(name, clients, false))
         : Stream.of(
-            new RequestType(name, List.of(clients, followers)),
-            new RequestType(name + "Consumer", List.of(clients)),
-            new RequestType(name + "Follower", List.of(followers)));
+            new RequestType(
+                name, Stream.concat(clients.stream(), followers.stream()).toList(), true),
+            new RequestType(name + "Consumer", clients, false),
+            new RequestType(name + "Follower", followers, false));
   }
 
   private static Stream<Count> usedVersions(RequestType type) {
@@ -154,14 +166,22 @@ public final class RequestMetrics {
     return used.stream();
   }
 
-  private Stream<Count> errorCounts() {
+  private static Stream<Count> errorCounts(List<RequestMetrics> sameApi) {
+    String name = sameApi.get(0).api.displayName();
     return Stream.concat(
-            Stream.of(Map.entry(ErrorCode.NONE, successes)), errors.entrySet().stream())
-        .filter(entry -> entry.getValue().sum() > 0)
+            Stream.of(ErrorCode.NONE),
+            sameApi.stream().flatMap(each -> each.errors.keySet().stream()))
+        .distinct()
         .map(
-            entry ->
+            error ->
                 new Count(
-                    MetricLabels.of("request", api.displayName(), "error", entry.getKey().name()),
-                    entry.getValue()::sum));
+                    MetricLabels.of("request", name, "error", error.name()),
+                    () -> sameApi.stream().mapToLong(each -> each.count(error)).sum()))
+        .filter(count -> count.value.getAsLong() > 0);
+  }
+
+  private long count(ErrorCode error) {
+    LongAdder count = error == ErrorCode.NONE ? successes : errors.get(error);
+    return count == null ? 0 : count.sum();
   }
 }

@@ -152,6 +152,10 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
       ReplicaStateChangeApplier replicas,
       HostedPartitionRegistry partitions) {
     new Forwarder(channels, cache, applied).serve(registry);
+    KafkaApiHandlerRegistry controller = node.controllers().local();
+    if (controller != null) {
+      registry.includeInMetrics(controller);
+    }
     registry.replace(
         ApiVersions.Request.class,
         new ApiVersionsHandler(

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.config.HostPort;
-import io.castellan.server.kafka.network.KafkaApiHandlerBinding;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.network.KafkaConnectionIdentity;
 import io.castellan.server.kafka.network.RequestContext;
@@ -44,11 +43,11 @@ public record Controllers(
   /** Calls this node's controller, which trusts the caller. */
   <R extends Record> void callLocal(
       RequestHeader header, Record request, Class<R> responseType, Consumer<@Nullable R> done) {
-    KafkaApiHandlerBinding<?, ?> binding =
-        requireNonNull(requireNonNull(local).find(header.apiKey())).binding();
+    KafkaApiHandlerRegistry.ServedApi served =
+        requireNonNull(requireNonNull(local).find(header.apiKey()));
     eventLoop.execute(
         () ->
-            binding.call(
+            served.call(
                 RequestContext.withoutFrame(header, SELF, eventLoop),
                 request,
                 response -> done.accept(responseType.cast(response))));

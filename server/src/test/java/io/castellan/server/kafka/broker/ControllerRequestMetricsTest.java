@@ -1,0 +1,102 @@
+package io.castellan.server.kafka.broker;
+
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.FreePorts;
+import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.server.kafka.kraft.ControllerMonitoring;
+import io.castellan.server.kafka.kraft.KraftNode;
+import io.castellan.server.kraft.FirstStart;
+import io.castellan.server.lane.Clock;
+import io.castellan.server.metrics.MetricLabels;
+import io.castellan.server.metrics.ServerMetricsReader;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests that a KRaft controller's requests are in its node's request metrics. */
+@Timeout(120)
+class ControllerRequestMetricsTest {
+  private final String controllerAddress = "127.0.0.1:" + FreePorts.free();
+  private final String brokerAddress = "127.0.0.1:" + FreePorts.free();
+
+  @TempDir Path directory;
+
+  @Test
+  void controllerAndBrokerEachCountAForwardedRequest() throws Exception {
+    try (KraftNode node =
+            KraftNode.start(
+                config(1, "controller", "CONTROLLER://" + controllerAddress), (lane, cause) -> {});
+        ControllerMonitoring controller = ControllerMonitoring.start(node, (lane, cause) -> {});
+        KafkaBroker broker = startBroker(config(2, "broker", "PLAINTEXT://" + brokerAddress))) {
+      createTopic();
+
+      assertEquals(1, successes(broker.metrics(), "CreateTopics"));
+      assertEquals(1, successes(controller, "CreateTopics"));
+      assertEquals(0, successes(broker.metrics(), "BrokerHeartbeat"));
+      assertTrue(successes(controller, "BrokerHeartbeat") > 0);
+    }
+  }
+
+  @Test
+  void combinedNodeReportsTheSumOfBothRoles() throws Exception {
+    String listeners = "PLAINTEXT://" + brokerAddress + ",CONTROLLER://" + controllerAddress;
+    try (KafkaBroker broker = startBroker(config(1, "broker,controller", listeners))) {
+      createTopic();
+
+      assertEquals(2, successes(broker.metrics(), "CreateTopics"));
+      assertTrue(successes(broker.metrics(), "BrokerHeartbeat") > 0);
+    }
+  }
+
+  private BrokerConfig config(int id, String roles, String listeners) throws Exception {
+    KraftConfig config =
+        KraftConfig.of(
+            Map.of(
+                "process.roles",
+                roles,
+                "node.id",
+                Integer.toString(id),
+                "controller.quorum.voters",
+                "1@" + controllerAddress,
+                "controller.listener.names",
+                "CONTROLLER",
+                "listeners",
+                listeners,
+                "log.dirs",
+                directory.resolve("node" + id).toString()));
+    return requireNonNull(new FirstStart(config).prepare().raft());
+  }
+
+  private static KafkaBroker startBroker(BrokerConfig config) throws Exception {
+    return KafkaBroker.start(
+        config,
+        KraftNode.connector((lane, cause) -> {}),
+        Clock.SYSTEM,
+        (lane, cause) -> {},
+        () -> {});
+  }
+
+  private void createTopic() throws Exception {
+    try (Admin admin = Admin.create(Map.of("bootstrap.servers", brokerAddress))) {
+      admin.createTopics(List.of(new NewTopic("orders", 1, (short) 1))).all().get();
+    }
+  }
+
+  private static long successes(ServerMetricsReader metrics, String api) {
+    MetricLabels labels = MetricLabels.of("request", api, "error", "NONE");
+    return metrics.read().join().families().stream()
+        .flatMap(family -> family.samples().stream())
+        .filter(sample -> sample.labels().equals(labels))
+        .mapToLong(sample -> ((Number) sample.value()).longValue())
+        .sum();
+  }
+}
