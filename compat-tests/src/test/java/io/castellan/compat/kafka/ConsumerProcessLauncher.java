@@ -82,7 +82,12 @@ final class ConsumerProcessLauncher implements AutoCloseable {
                 topic,
                 group,
                 name,
-                directory.toString())
+                directory.toString(),
+                // librdkafka 2.0 fails a queued commit when it finds its coordinator again, and
+                // then
+                // forgets the coordinator. That repeats until the commit happens to be backing off,
+                // so the backoff must outlast the 500 ms between its searches.
+                "retry.backoff.ms=2000")
             .redirectErrorStream(true)
             .redirectOutput(output.toFile())
             .start();
