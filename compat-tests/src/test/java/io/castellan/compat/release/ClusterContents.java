@@ -11,6 +11,8 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.KafkaRequests;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -33,6 +35,8 @@ import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.quota.ClientQuotaAlteration;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
@@ -99,6 +103,9 @@ final class ClusterContents implements AutoCloseable {
   /** Waits until every replica is in sync, and returns the cluster's contents. */
   List<String> read() throws Exception {
     List<String> lines = new ArrayList<>();
+    for (String broker : bootstrap.split(",", -1)) {
+      awaitTopics(Integer.parseInt(broker.substring(broker.indexOf(':') + 1)));
+    }
     try (Admin admin = admin()) {
       awaitInSync(admin);
       lines.add("cluster " + admin.describeCluster().clusterId().get());
@@ -146,6 +153,19 @@ final class ClusterContents implements AutoCloseable {
               admin.describeTopics(List.of(RECORDS)).allTopicNames().get().get(RECORDS))
           .topicId();
     }
+  }
+
+  /** A restarted Apache broker reports no topics at first, and clients may ask any broker. */
+  private static void awaitTopics(int port) {
+    Duration timeout = Await.scaledTimeout(60);
+    MetadataRequestData all = new MetadataRequestData().setTopics(null);
+    Await.until(
+        "the broker on port " + port + " to know the topics",
+        timeout,
+        () ->
+            !KafkaRequests.send(port, all, 1, MetadataResponseData.class, timeout)
+                .topics()
+                .isEmpty());
   }
 
   static void awaitInSync(Admin admin) {
