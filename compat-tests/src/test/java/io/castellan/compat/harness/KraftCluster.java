@@ -116,10 +116,16 @@ public final class KraftCluster implements AutoCloseable {
     node(id).config.addAll(List.of(lines));
   }
 
+  /** Gives a node a further listener, and returns its port. */
+  public int addListener(int id, String name) {
+    int port = PortAllocator.free();
+    node(id).extraListeners.add(name + "://127.0.0.1:" + port);
+    return port;
+  }
+
   /** Gives a broker a SASL_PLAINTEXT listener with SCRAM-SHA-256, and returns its port. */
   public int addScramListener(int id) {
-    int port = PortAllocator.free();
-    node(id).extraListeners.add("SASL_PLAINTEXT://127.0.0.1:" + port);
+    int port = addListener(id, "SASL_PLAINTEXT");
     configure(
         id,
         "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT,SASL_PLAINTEXT:SASL_PLAINTEXT",
