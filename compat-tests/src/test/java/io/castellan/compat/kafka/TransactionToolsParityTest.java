@@ -10,6 +10,7 @@ import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.compat.harness.ZooKeeperOnly;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -21,7 +22,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Compares the output of {@code kafka-transactions.sh} and {@code kafka-features.sh} from several
- * releases on Castellan and on Apache Kafka 3.9.2.
+ * releases on Castellan and on Apache Kafka 3.9.2. A KRaft cluster has the features of 4.4; see
+ * {@link KraftFeaturesToolTest}.
  */
 @ExtendWith(ProcessLeakCheck.class)
 @FullMatrix
@@ -98,6 +100,7 @@ class TransactionToolsParityTest {
 
   @ParameterizedTest
   @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
+  @ZooKeeperOnly
   void oldReleasesOfFeaturesToolPrintSameOutputOnCastellanAndApacheKafka(ApacheRelease release) {
     String describe = release.isAtLeast(3, 3) ? "describe" : "--describe";
     KafkaCliTranscriptRecorder.compare(
@@ -111,6 +114,7 @@ class TransactionToolsParityTest {
    * ApiVersions v4 and later (KAFKA-17011).
    */
   @Test
+  @ZooKeeperOnly
   void featuresToolListsKafka4FeaturesOnCastellanButNotOnApacheKafka39() {
     try (KafkaTestSetupClient testClient = new KafkaTestSetupClient(ApacheRelease.KAFKA_3_9_2)) {
       assertEquals(
