@@ -75,6 +75,13 @@ public final class BlockingHttpClient implements AutoCloseable {
     }
   }
 
+  /** Creates unconnected sockets, and is responsible for closing them. */
+  @FunctionalInterface
+  public interface SocketSource {
+    /** Creates a socket that is direct or uses a SOCKS proxy. */
+    Socket create(Proxy proxy) throws IOException;
+  }
+
   /**
    * Creates a client.
    *
@@ -133,20 +140,19 @@ public final class BlockingHttpClient implements AutoCloseable {
       @Nullable String body,
       CompletableFuture<?> end)
       throws IOException {
-    ProxySelector selector = ProxySelector.getDefault();
-    Proxy proxy =
-        selector == null ? Proxy.NO_PROXY : selector.select(URI.create(url.toString())).get(0);
+    Proxy proxy = proxyFor(url);
     HostPort server = url.address();
-    Socket socket = connect(server, proxy, end);
+    Socket socket =
+        connect(
+            url,
+            proxy,
+            via -> {
+              Socket created = new Socket(via);
+              var unused = end.whenComplete((ended, timeout) -> close(created));
+              return created;
+            });
     boolean proxied = proxy.type() == Proxy.Type.HTTP;
     if (url.secure()) {
-      if (proxied) {
-        Response tunnel =
-            exchange(socket, request(HttpMethod.CONNECT, server.toString(), server.toString()));
-        if (!tunnel.isSuccess()) {
-          throw new IOException("the proxy responded with HTTP status " + tunnel.status());
-        }
-      }
       socket =
           tls == null
               ? TlsContext.secureByDefault(socket, server.host(), server.port())
@@ -164,7 +170,26 @@ public final class BlockingHttpClient implements AutoCloseable {
       request.content().writeCharSequence(body, StandardCharsets.UTF_8);
       request.headers().set("Content-Length", request.content().readableBytes());
     }
-    return exchange(socket, request);
+    return exchange(socket, request, maxBodyBytes);
+  }
+
+  /** Returns the proxy that the JVM's properties give for a URL. */
+  public static Proxy proxyFor(HttpUrl url) {
+    ProxySelector selector = ProxySelector.getDefault();
+    return selector == null ? Proxy.NO_PROXY : selector.select(URI.create(url.toString())).get(0);
+  }
+
+  /** Connects to a URL's server or to the proxy. For https it opens a tunnel, but not yet TLS. */
+  public static Socket connect(HttpUrl url, Proxy proxy, SocketSource sockets) throws IOException {
+    Socket socket = connect(url.address(), proxy, sockets);
+    if (url.secure() && proxy.type() == Proxy.Type.HTTP) {
+      String server = url.address().toString();
+      Response tunnel = exchange(socket, request(HttpMethod.CONNECT, server, server), 0);
+      if (!tunnel.isSuccess()) {
+        throw new IOException("the proxy responded with HTTP status " + tunnel.status());
+      }
+    }
+    return socket;
   }
 
   /** Returns the Authorization header for {@code user:password}. */
@@ -180,10 +205,11 @@ public final class BlockingHttpClient implements AutoCloseable {
   }
 
   /** Tries each address of a host, because a name often has an IPv6 address that nothing serves. */
-  private static Socket connect(HostPort server, Proxy proxy, CompletableFuture<?> end)
+  private static Socket connect(HostPort server, Proxy proxy, SocketSource sockets)
       throws IOException {
     if (proxy.type() == Proxy.Type.SOCKS) {
-      return connect(proxy, InetSocketAddress.createUnresolved(server.host(), server.port()), end);
+      return connect(
+          proxy, InetSocketAddress.createUnresolved(server.host(), server.port()), sockets);
     }
     HostPort next =
         proxy.address() instanceof InetSocketAddress via
@@ -192,7 +218,7 @@ public final class BlockingHttpClient implements AutoCloseable {
     InetAddress[] addresses = InetAddress.getAllByName(next.host());
     for (int i = 0; ; i++) {
       try {
-        return connect(Proxy.NO_PROXY, new InetSocketAddress(addresses[i], next.port()), end);
+        return connect(Proxy.NO_PROXY, new InetSocketAddress(addresses[i], next.port()), sockets);
       } catch (IOException e) {
         if (i == addresses.length - 1) {
           throw e;
@@ -201,15 +227,15 @@ public final class BlockingHttpClient implements AutoCloseable {
     }
   }
 
-  private static Socket connect(Proxy proxy, InetSocketAddress address, CompletableFuture<?> end)
+  private static Socket connect(Proxy proxy, InetSocketAddress address, SocketSource sockets)
       throws IOException {
-    Socket socket = new Socket(proxy);
-    var unused = end.whenComplete((ended, timeout) -> close(socket));
+    Socket socket = sockets.create(proxy);
     socket.connect(address);
     return socket;
   }
 
-  private Response exchange(Socket socket, FullHttpRequest request) throws IOException {
+  private static Response exchange(Socket socket, FullHttpRequest request, int maxBodyBytes)
+      throws IOException {
     boolean opensTunnel = request.method().equals(HttpMethod.CONNECT);
     EmbeddedChannel codec =
         new EmbeddedChannel(new HttpClientCodec(MAX_HEADER_BYTES, MAX_HEADER_BYTES, READ_BYTES));
@@ -221,14 +247,14 @@ public final class BlockingHttpClient implements AutoCloseable {
         part.release();
       }
       encoded.writeTo(socket.getOutputStream());
-      return readResponse(socket, codec, opensTunnel);
+      return readResponse(socket, codec, opensTunnel, maxBodyBytes);
     } finally {
       codec.finishAndReleaseAll();
     }
   }
 
-  private Response readResponse(Socket socket, EmbeddedChannel codec, boolean headOnly)
-      throws IOException {
+  private static Response readResponse(
+      Socket socket, EmbeddedChannel codec, boolean headOnly, int maxBodyBytes) throws IOException {
     int status = 0;
     String location = null;
     ByteArrayOutputStream body = new ByteArrayOutputStream();
