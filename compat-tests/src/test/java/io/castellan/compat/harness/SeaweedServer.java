@@ -42,7 +42,8 @@ public final class SeaweedServer implements AutoCloseable {
         {"name": "anonymous", "actions": ["Admin", "Read", "Write", "List"]}]}
       """;
 
-  private final int port = PortAllocator.free();
+  private final Map<String, Integer> ports = new TreeMap<>();
+  private final int port = allocate("s3");
   private final ServerProcess process;
 
   private SeaweedServer(Path directory) throws IOException {
@@ -65,11 +66,11 @@ public final class SeaweedServer implements AutoCloseable {
                 "-s3",
                 "-s3.config=" + identities,
                 "-s3.port=" + port,
-                "-s3.port.grpc=" + PortAllocator.free(),
+                "-s3.port.grpc=" + allocate("s3-grpc"),
                 "-s3.port.iceberg=0"));
     for (String part : List.of("master", "volume", "filer")) {
-      command.add("-" + part + ".port=" + PortAllocator.free());
-      command.add("-" + part + ".port.grpc=" + PortAllocator.free());
+      command.add("-" + part + ".port=" + allocate(part));
+      command.add("-" + part + ".port.grpc=" + allocate(part + "-grpc"));
     }
     process =
         ServerProcess.start(
@@ -91,6 +92,10 @@ public final class SeaweedServer implements AutoCloseable {
   public static boolean isInstalled() {
     return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator))
         .anyMatch(directory -> Files.isExecutable(Path.of(directory, "weed")));
+  }
+
+  private int allocate(String name) {
+    return ports.computeIfAbsent(name, unused -> PortAllocator.free());
   }
 
   /** The S3 port opens before a volume server has registered. */
@@ -223,9 +228,7 @@ public final class SeaweedServer implements AutoCloseable {
   public void close() {
     process.kill();
     // It also listens on Unix sockets in /tmp, which only an orderly shutdown removes.
-    Pattern.compile("/tmp/seaweedfs-[\\w-]+\\.sock")
-        .matcher(process.output())
-        .results()
-        .forEach(socket -> new File(socket.group()).delete());
+    ports.forEach(
+        (name, number) -> new File("/tmp/seaweedfs-" + name + "-" + number + ".sock").delete());
   }
 }
