@@ -8,6 +8,7 @@ import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
@@ -55,16 +56,6 @@ public final class DirectoryStore implements ObjectStore {
 
   private interface Operation<T> {
     T run() throws IOException;
-  }
-
-  /** Carries a throttle's exception past the code that explains the store's own. */
-  private static final class Cancelled extends RuntimeException {
-    private static final long serialVersionUID = 1L;
-    private final IOException reason;
-
-    Cancelled(IOException reason) {
-      this.reason = reason;
-    }
   }
 
   public DirectoryStore(Path root) {
@@ -225,7 +216,7 @@ public final class DirectoryStore implements ObjectStore {
       try {
         throttle.acquire((int) (end - offset));
       } catch (IOException e) {
-        throw new Cancelled(e);
+        throw new UncheckedIOException(e);
       }
       checkOpen();
       while (offset < end) {
@@ -292,6 +283,8 @@ public final class DirectoryStore implements ObjectStore {
             find(prefix).stream()
                 .filter(UNFINISHED.asPredicate())
                 .map(file -> UNFINISHED.matcher(file).replaceFirst(""))
+                .distinct()
+                .sorted()
                 .toList());
   }
 
@@ -356,8 +349,8 @@ public final class DirectoryStore implements ObjectStore {
       return operation.run();
     } catch (MissingObjectException e) {
       throw e;
-    } catch (Cancelled e) {
-      throw e.reason;
+    } catch (UncheckedIOException cancelled) {
+      throw Objects.requireNonNull(cancelled.getCause());
     } catch (IOException | StorageException | InvalidPathException e) {
       String message = "Cannot " + verb + " " + key + " in " + this + ": " + describe(e);
       throw e instanceof EOFException ? new EOFException(message) : new IOException(message, e);
@@ -369,7 +362,7 @@ public final class DirectoryStore implements ObjectStore {
       return "permission denied";
     }
     if (e instanceof NoSuchFileException) {
-      return "a directory was removed meanwhile";
+      return "a temporary file or its directory was removed meanwhile";
     }
     return Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
   }

@@ -58,12 +58,13 @@ public interface ObjectStore extends AutoCloseable {
   /** Returns the sorted keys that start with a prefix, which need not end at a slash. */
   List<String> list(String prefix) throws IOException;
 
-  /** Returns the key of each unfinished upload that starts with a prefix, in any order. */
+  /** Returns the sorted keys that start with a prefix and have an unfinished upload, each once. */
   List<String> listUploads(String prefix) throws IOException;
 
   /**
    * Discards the unfinished uploads of the keys that start with a prefix, and returns their number.
-   * That includes uploads in progress, on any broker, which then fail or start again.
+   * That includes uploads in progress, on any broker, which then fail. Some servers, such as MinIO,
+   * find an upload only if the prefix is its whole key.
    */
   int abortUploads(String prefix) throws IOException;
 
