@@ -8,7 +8,7 @@
     @template.components.chart(page = page, title = "Consume rate by group", metric = "records_out", topic = model.topic())
     @template.components.chart(page = page, title = "Bytes in (estimated)", metric = "bytes_in", topic = model.topic())
     @template.components.chart(page = page, title = "Bytes out to groups (estimated)", metric = "bytes_out", topic = model.topic())
-    @template.components.chart(page = page, title = "Size of one replica", metric = "size", topic = model.topic())
+    @template.components.chart(page = page, title = "Size of one replica on disk", metric = "size", topic = model.topic())
     @template.components.chart(page = page, title = "Lag by group", metric = "lag", topic = model.topic())
   `)
 `)

@@ -17,7 +17,7 @@
           <small>The cluster has ${count(model.brokers(), "live broker")}.</small></label>
       </div>
       <label>Config <textarea name="configs" class="mono" rows="4" placeholder="retention.ms=7d"></textarea>
-        <small>Optional. One key=value on each line. Durations and sizes may have a unit, such as 7d or 1 GiB.</small></label>
+        <small>Optional. One key=value on each line. Durations and sizes may have a unit, such as 7d or 1 GiB. For tiered storage, set remote.storage.enable=true and local.retention.ms.</small></label>
       <div class="actions"><button class="primary">Create topic</button><a class="button" href="${page.link("/topics")}">Cancel</a></div>
     `)
   </section>

@@ -11,7 +11,11 @@
       <div><dt>Replication</dt><dd>@template.components.partitionHealth(model.health())</dd></div>
       @template.components.stat(label = "Partitions", value = number(model.partitions().total()))
       @template.components.stat(label = "Records", value = number(model.records()), detail = "At most; counted by offsets")
-      @template.components.stat(label = "Size of one replica", value = bytes(model.sizeBytes()))
+      @template.components.stat(label = model.tiered() ? "Local size" : "Size of one replica", value = bytes(model.sizeBytes()), detail = model.tiered() ? "Of one replica" : null)
+      @if(model.tiered())
+        @template.components.stat(label = "Remote size", value = bytes(model.remoteSizeBytes()), detail = model.remoteSizeBytes() == null ? "Not known for every partition" : null)
+        @template.components.stat(label = "Upload lag", value = number(model.uploadLag()), detail = "Records that are only on local disks")
+      @endif
     </dl>
     <section class="card">
       <div class="table-scroll" tabindex="0">
@@ -19,7 +23,7 @@
           <thead>
           <tr>
             <th scope="col">Partition</th><th scope="col">State</th><th scope="col">Leader</th><th scope="col">Replicas</th><th scope="col">In-sync replicas</th>
-            <th scope="col" class="numeric">Start offset</th><th scope="col" class="numeric">End offset</th><th scope="col" class="numeric">Size</th>
+            <th scope="col" class="numeric">Start offset</th><th scope="col" class="numeric">End offset</th><th scope="col" class="numeric">${model.tiered() ? "Local size" : "Size"}</th>
           </tr>
           </thead>
           <tbody>
@@ -40,6 +44,9 @@
       </div>
       @template.components.pager(page = page, list = model.partitions())
     </section>
+    @if(model.tiered())
+      @template.topics.tiers(model.partitions().items())
+    @endif
   `)
   @if(!page.isReadOnly())
     <div class="columns">

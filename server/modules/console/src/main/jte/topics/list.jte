@@ -38,7 +38,7 @@
             @template.components.sortHeader(page = page, label = "Partitions", key = SortKey.PARTITIONS, active = input.sort() == SortKey.PARTITIONS, numeric = true)
             <th scope="col" class="numeric">Replicas</th>
             <th scope="col" class="numeric" title="Counted by offsets. Compaction and transactions leave fewer records.">Records (at most)</th>
-            @template.components.sortHeader(page = page, label = "Size", key = SortKey.SIZE, active = input.sort() == SortKey.SIZE, numeric = true)
+            @template.components.sortHeader(page = page, label = "Size on disk", key = SortKey.SIZE, active = input.sort() == SortKey.SIZE, numeric = true)
           </tr>
           </thead>
           <tbody>

@@ -91,7 +91,7 @@ final class ConsoleApplication implements AutoCloseable {
     return List.of(
         routes -> OverviewRoutes.addTo(routes, cluster, history, alerts),
         routes -> HistoryRoutes.addTo(routes, history),
-        TopicRoutes::addTo,
+        routes -> TopicRoutes.addTo(routes, cluster.servers()),
         routes -> MessageRoutes.addTo(routes, registry),
         routes -> SchemaRoutes.addTo(routes, registry),
         routes -> GroupRoutes.addTo(routes, cluster, history::consumeRates),

@@ -132,10 +132,11 @@ public final class AlertMonitor implements MetricSampleListener, AutoCloseable {
     alerts = tracker.alerts();
   }
 
-  /** No other console can see the heap of this broker, so this one reports it. */
+  /** No other console can see this broker's heap or tiering, so this one reports them. */
   private boolean sends(ClusterProblem problem) {
     return otherSender == null
-        || (problem.kind() == ClusterProblemKind.STATE_FILLING
+        || ((problem.kind() == ClusterProblemKind.STATE_FILLING
+                || problem.kind() == ClusterProblemKind.TIERED_STORAGE_FAILING)
             && problem.subject().equals(cluster.servers().nodeName()));
   }
 

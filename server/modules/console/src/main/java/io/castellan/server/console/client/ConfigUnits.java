@@ -133,7 +133,7 @@ public final class ConfigUnits {
     if (value == null || example(key) == null) {
       return null;
     } else if (value.equals(Long.toString(Long.MAX_VALUE))
-        || (value.equals("-1") && key.matches("(log\\.)?retention\\.\\w+"))) {
+        || (value.equals("-1") && key.matches("(log\\.)?(local\\.)?retention\\.\\w+"))) {
       return "no limit";
     } else if (!value.matches("[1-9]\\d{0,17}")) {
       return null;

@@ -54,10 +54,11 @@ public final class KafkaClusterClient implements AutoCloseable {
   private volatile boolean closed;
 
   /**
-   * Fetch requests have their own connection. A large response or a fetch quota would otherwise
-   * delay all other requests, and a response above the size limit closes the connection.
+   * Requests that read records have their own connection. A large response, a fetch quota or remote
+   * storage would otherwise delay all other requests, and a response above the size limit closes
+   * the connection.
    */
-  private record ConnectionKey(HostPort address, boolean forFetch) {}
+  private record ConnectionKey(HostPort address, boolean forRecords) {}
 
   KafkaClusterClient(
       Supplier<List<HostPort>> bootstrapServers,
@@ -136,7 +137,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     ConsoleException failure = null;
     for (HostPort address : candidates()) {
       try {
-        T result = await(sendAsync(address, call));
+        T result = await(sendAsync(address, call, readsRecords(call)));
         lastResponder = address;
         return result;
       } catch (ConsoleException e) {
@@ -189,8 +190,20 @@ public final class KafkaClusterClient implements AutoCloseable {
    */
   public <T> Map<Integer, T> sendToEach(
       Map<Integer, ? extends KafkaCall<?, T>> calls, Consumer<String> onFailure) {
+    return sendToEach(calls, false, onFailure);
+  }
+
+  /**
+   * Like {@link #sendToEach(Map, Consumer)}.
+   *
+   * @param searches whether the requests search the logs, which may be in remote storage
+   */
+  <T> Map<Integer, T> sendToEach(
+      Map<Integer, ? extends KafkaCall<?, T>> calls, boolean searches, Consumer<String> onFailure) {
     Map<Integer, CompletableFuture<T>> pending = new TreeMap<>();
-    calls.forEach((brokerId, call) -> pending.put(brokerId, sendAsync(brokerId, call)));
+    calls.forEach(
+        (brokerId, call) ->
+            pending.put(brokerId, sendAsync(brokerId, call, searches || readsRecords(call))));
     Map<Integer, T> results = new TreeMap<>();
     pending.forEach(
         (brokerId, result) -> {
@@ -205,6 +218,15 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
   public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
+    return sendAsync(brokerId, call, readsRecords(call));
+  }
+
+  private static boolean readsRecords(KafkaCall<?, ?> call) {
+    return call.api() == ApiKey.FETCH;
+  }
+
+  private <T> CompletableFuture<T> sendAsync(
+      int brokerId, KafkaCall<?, T> call, boolean forRecords) {
     if (!brokers.containsKey(brokerId)) {
       metadata(List.of());
     }
@@ -212,7 +234,7 @@ public final class KafkaClusterClient implements AutoCloseable {
     return address == null
         ? CompletableFuture.failedFuture(
             ConsoleException.unavailable("Broker " + brokerId + " is not running."))
-        : sendAsync(address, call);
+        : sendAsync(address, call, forRecords);
   }
 
   /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
@@ -227,11 +249,11 @@ public final class KafkaClusterClient implements AutoCloseable {
     }
   }
 
-  private <T> CompletableFuture<T> sendAsync(HostPort address, KafkaCall<?, T> call) {
+  private <T> CompletableFuture<T> sendAsync(
+      HostPort address, KafkaCall<?, T> call, boolean forRecords) {
     BlockingKafkaClient connection =
         connections.computeIfAbsent(
-            new ConnectionKey(address, call.api() == ApiKey.FETCH),
-            key -> newClient.apply(address));
+            new ConnectionKey(address, forRecords), key -> newClient.apply(address));
     if (closed) {
       // This client was closed concurrently, because the user's console session ended.
       connection.close();

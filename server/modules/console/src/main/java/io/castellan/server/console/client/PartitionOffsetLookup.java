@@ -1,5 +1,6 @@
 package io.castellan.server.console.client;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.KafkaCall;
@@ -19,6 +20,12 @@ public final class PartitionOffsetLookup {
 
   /** The special ListOffsets timestamp that requests the latest offset (the high watermark). */
   public static final long LATEST = -1;
+
+  /** The special timestamp for the first offset on the leader's disk (KIP-405). */
+  public static final long LOCAL_START = -4;
+
+  /** The special timestamp for the last offset in remote storage (KIP-1005). */
+  public static final long LAST_UPLOADED = -5;
 
   private static final byte READ_UNCOMMITTED = 0;
   private static final byte READ_COMMITTED = 1;
@@ -90,6 +97,37 @@ public final class PartitionOffsetLookup {
     return offsets;
   }
 
+  /**
+   * Returns an offset of tiered storage, which is -1 if there is none. The result omits a partition
+   * with an error.
+   *
+   * @param timestamp {@link #LOCAL_START} or {@link #LAST_UPLOADED}
+   */
+  public static Map<PartitionId, Long> fetchTier(
+      KafkaClusterClient kafka,
+      Map<PartitionId, Integer> leaders,
+      long timestamp,
+      Consumer<String> onFailure) {
+    RequestBatch batch = new RequestBatch();
+    leaders.forEach((id, leader) -> batch.add(leader, id.topic(), id.partition(), timestamp));
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    batch.send(kafka, READ_UNCOMMITTED, (id, found) -> offsets.put(id, found.offset()), onFailure);
+    return offsets;
+  }
+
+  /** Returns whether a broker is new enough to have tiered storage. */
+  public static boolean knowsTiers(KafkaClusterClient kafka) {
+    return kafka.apiVersions().apiKeys().stream()
+        .anyMatch(
+            api ->
+                api.apiKey() == ApiKey.LIST_OFFSETS.id()
+                    && api.maxVersion() >= minVersion(LOCAL_START));
+  }
+
+  private static int minVersion(long timestamp) {
+    return timestamp == LAST_UPLOADED ? 9 : timestamp == LOCAL_START ? 8 : 1;
+  }
+
   /** Returns the leader of each partition that has one. */
   public static Map<PartitionId, Integer> leaders(Collection<Metadata.Response.Topic> topics) {
     Map<PartitionId, Integer> leaders = new HashMap<>();
@@ -135,28 +173,41 @@ public final class PartitionOffsetLookup {
     private final Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader =
         new HashMap<>();
 
+    private int minVersion = 1;
+    private boolean byTime;
+
     void add(int leader, String topic, int partition, long timestamp) {
+      byTime |= timestamp >= 0;
+      minVersion = Math.max(minVersion, minVersion(timestamp));
       byLeader
           .computeIfAbsent(leader, id -> new HashMap<>())
           .computeIfAbsent(topic, name -> new ArrayList<>())
           .add(new ListOffsets.Request.Partition(partition, -1, timestamp, 1));
     }
 
-    /** Sends the requests, and passes on the result of each partition that has no error. */
+    /**
+     * Sends the requests, and passes on the result of each partition that has no error. A failed
+     * search by time is reported, because it would look as if no record were that late.
+     */
     void send(
         KafkaClusterClient kafka,
         byte isolationLevel,
         BiConsumer<PartitionId, OffsetAndTimestamp> onResult,
         Consumer<String> onFailure) {
       Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new TreeMap<>();
-      byLeader.forEach((leader, partitions) -> calls.put(leader, call(partitions, isolationLevel)));
-      for (ListOffsets.Response response : kafka.sendToEach(calls, onFailure).values()) {
+      byLeader.forEach(
+          (leader, partitions) -> calls.put(leader, call(partitions, isolationLevel, minVersion)));
+      for (ListOffsets.Response response : kafka.sendToEach(calls, byTime, onFailure).values()) {
         for (ListOffsets.Response.TopicResponse topic : response.topics()) {
           for (ListOffsets.Response.PartitionResponse partition : topic.partitions()) {
             if (partition.errorCode() == 0) {
               onResult.accept(
                   new PartitionId(topic.name(), partition.partitionIndex()),
                   new OffsetAndTimestamp(partition.offset(), partition.timestamp()));
+            } else if (byTime) {
+              onFailure.accept(
+                  KafkaErrorTranslator.describe(
+                      partition.errorCode(), null, "search topic " + topic.name() + " by time"));
             }
           }
         }
@@ -165,13 +216,15 @@ public final class PartitionOffsetLookup {
   }
 
   private static KafkaCall<?, ListOffsets.Response> call(
-      Map<String, List<ListOffsets.Request.Partition>> partitions, byte isolationLevel) {
+      Map<String, List<ListOffsets.Request.Partition>> partitions,
+      byte isolationLevel,
+      int minVersion) {
     List<ListOffsets.Request.Topic> topics = new ArrayList<>();
     partitions.forEach((topic, list) -> topics.add(new ListOffsets.Request.Topic(topic, list)));
     return KafkaCall.of(
             new ListOffsets.Request(
                 -1, isolationLevel, topics, KafkaClusterClient.ADMIN_TIMEOUT_MS),
             ListOffsets.Response.class)
-        .since(isolationLevel == READ_COMMITTED ? 2 : 1);
+        .since(isolationLevel == READ_COMMITTED ? 2 : minVersion);
   }
 }

@@ -56,6 +56,16 @@ public interface LocalServerStatusProvider {
     return null;
   }
 
+  /** Returns why the local broker cannot use remote storage or its metadata topic, or null. */
+  default @Nullable String tieringProblem() {
+    return null;
+  }
+
+  /** Returns a partition's size in remote storage, or null if the local broker does not know it. */
+  default @Nullable Long remoteBytes(String topic, int partition) {
+    return null;
+  }
+
   /** Returns the name by which operators know this node, such as {@code broker 1}. */
   default String nodeName() {
     return "this node";

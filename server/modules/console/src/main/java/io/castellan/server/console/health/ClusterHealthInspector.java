@@ -21,6 +21,7 @@ import io.castellan.server.console.history.ClusterMetricHistory;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -149,6 +150,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
               "Disks, heaps, the ensemble and transactions",
               NEEDS_DESCRIBE,
               ClusterProblemKind.STATE_FILLING,
+              ClusterProblemKind.TIERED_STORAGE_FAILING,
               LOG_DIR_FILLING,
               LOG_DIR_OFFLINE,
               NO_QUORUM,
@@ -160,6 +162,7 @@ public final class ClusterHealthInspector implements AutoCloseable {
               "Topics and groups that you may not describe",
               "A broker that is down appears only if it holds a replica of one of your topics."));
     }
+    String tiering = mayDescribe ? cluster.servers().tieringProblem() : null;
     KafkaState state =
         new KafkaState(
             metadata,
@@ -167,7 +170,8 @@ public final class ClusterHealthInspector implements AutoCloseable {
             brokers,
             MinIsrLookup.fetch(kafka, metadata, skipped),
             hanging,
-            lags.fetch(kafka, metadata, skipped));
+            lags.fetch(kafka, metadata, skipped),
+            tiering == null ? Map.of() : Map.of(cluster.servers().nodeName(), tiering));
     return new ClusterHealthSnapshot(state, null, ensemble, usages, mayDescribe, skipped);
   }
 

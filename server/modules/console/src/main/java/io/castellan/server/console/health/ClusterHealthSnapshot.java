@@ -29,6 +29,7 @@ public record ClusterHealthSnapshot(
    * @param minIsr the {@code min.insync.replicas} of the topics that have under-replicated
    *     partitions
    * @param lags null if lag is not known
+   * @param tieringProblems why tiered storage fails, by node; only this node's is known
    */
   public record KafkaState(
       Metadata.Response metadata,
@@ -36,7 +37,8 @@ public record ClusterHealthSnapshot(
       List<BrokerHealth> brokers,
       Map<String, Integer> minIsr,
       List<HangingTransaction> hangingTransactions,
-      @Nullable List<SampledGroupLag> lags) {
+      @Nullable List<SampledGroupLag> lags,
+      Map<String, String> tieringProblems) {
 
     /**
      * Returns a bootstrap server address for use in a suggested shell command. It is the address of

@@ -51,7 +51,9 @@ public final class ClusterProblemDetector {
           "__transaction_state",
           "transactional producers",
           "__share_group_state",
-          "share groups");
+          "share groups",
+          "__remote_log_metadata",
+          "remote logs");
 
   private final List<ClusterProblem> problems = new ArrayList<>();
 
@@ -208,6 +210,7 @@ public final class ClusterProblemDetector {
       checkBroker(broker, neededBrokers.contains(broker.id()));
       broker.logDirs().forEach(directory -> checkLogDir(broker, directory));
     }
+    kafka.tieringProblems().forEach(this::reportTiering);
     checkInternalTopics(kafka);
     checkTransactions(kafka);
     if (kafka.lags() != null) {
@@ -286,6 +289,15 @@ public final class ClusterProblemDetector {
     Set<Integer> needed = new HashSet<>(offline.brokers);
     needed.addAll(underMinIsr.brokers);
     return needed;
+  }
+
+  private void reportTiering(String node, String cause) {
+    new Report(ClusterProblemKind.TIERED_STORAGE_FAILING, node, WARNING)
+        .summary("Tiered storage is failing on " + node)
+        .impact(cause)
+        .remedy(
+            "Fix that cause; the broker keeps retrying. Meanwhile, records in remote storage may be unreadable, and the disks fill, because a segment stays until it is uploaded.")
+        .affects(List.of(new Link("Largest topics", "/topics?sort=size")));
   }
 
   /** A coordinator's topic keeps the one replica that it got while the cluster had one broker. */

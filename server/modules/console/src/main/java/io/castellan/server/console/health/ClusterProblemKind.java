@@ -12,6 +12,7 @@ public enum ClusterProblemKind {
   LOG_DIR_OFFLINE("Offline log directory"),
   LOG_DIR_FILLING("Filling log directory"),
   STATE_FILLING("Heap filling with client state"),
+  TIERED_STORAGE_FAILING("Tiered storage failing"),
   OFFLINE_PARTITIONS("Partitions without a leader"),
   UNDER_MIN_ISR("Partitions under min ISR"),
   ENSEMBLE_MEMBER_DOWN("Ensemble member down"),

@@ -8,6 +8,8 @@ import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.ResponseTooLargeException;
@@ -36,9 +38,20 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
           + NumberAndTimeFormatter.bytes((long) RecordScanLimiter.MAX_RECORD_BYTES)
           + " that the console reads. Use a Kafka consumer to read it.";
 
+  private static final String LEADER_CHANGED =
+      "The partition's leader has just changed. Try again.";
+  private static final String REMOTE_TIMEOUT =
+      "Remote storage has not returned the records in time. Try again, and check the overview.";
+
+  /** Each attempt takes the broker's {@code remote.fetch.max.wait.ms}, 500 ms by default. */
+  private static final int MAX_REMOTE_ATTEMPTS = 10;
+
   private final KafkaClusterClient kafka;
   private final String topic;
   private final Map<Integer, Integer> leaders = new HashMap<>();
+
+  /** How many fetches in a row have timed out in remote storage, by partition. */
+  private final Map<Integer, Integer> remoteAttempts = new HashMap<>();
 
   /**
    * Whether to fetch only one partition per request. Set after an oversized Fetch response, to find
@@ -167,10 +180,51 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     boolean allEmpty =
         copies.values().stream()
             .allMatch(copy -> copy.records() != null && !copy.records().isReadable());
+    List<Read> empty = new ArrayList<>();
     for (Read read : reads) {
       Result result = result(read, copies.get(read.partition()), allEmpty, budget);
       if (result != null) {
         results.put(read.partition(), result);
+        if (result.batches().isEmpty() && result.error() == null) {
+          empty.add(read);
+        } else {
+          remoteAttempts.remove(read.partition());
+        }
+      }
+    }
+    if (!empty.isEmpty()) {
+      retryRemote(empty, results);
+    }
+  }
+
+  /**
+   * Withdraws the empty results of offsets in remote storage. There, a broker returns no records if
+   * the read takes too long, and the scan must not take that for a gap that compaction has left.
+   */
+  private void retryRemote(List<Read> empty, Map<Integer, Result> results) {
+    Map<PartitionId, Integer> asked = new HashMap<>();
+    empty.forEach(
+        read ->
+            asked.put(
+                new PartitionId(topic, read.partition()),
+                leaders.getOrDefault(read.partition(), -1)));
+    Map<PartitionId, Long> localStarts =
+        PartitionOffsetLookup.fetchTier(
+            kafka, asked, PartitionOffsetLookup.LOCAL_START, failure -> {});
+    if (localStarts.isEmpty() && !PartitionOffsetLookup.knowsTiers(kafka)) {
+      return;
+    }
+    for (Read read : empty) {
+      int partition = read.partition();
+      Long localStart = localStarts.get(new PartitionId(topic, partition));
+      if (localStart == null) {
+        results.put(partition, new Result(List.of(), LEADER_CHANGED));
+      } else if (read.offset() < localStart) {
+        if (remoteAttempts.merge(partition, 1, Integer::sum) < MAX_REMOTE_ATTEMPTS) {
+          results.remove(partition);
+        } else {
+          results.put(partition, new Result(List.of(), REMOTE_TIMEOUT));
+        }
       }
     }
   }
@@ -209,8 +263,6 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     if (allEmpty && readableEnd > read.offset()) {
       return new Result(List.of(), null);
     }
-    return allEmpty
-        ? new Result(List.of(), "The partition's leader has just changed. Try again.")
-        : null;
+    return allEmpty ? new Result(List.of(), LEADER_CHANGED) : null;
   }
 }

@@ -25,8 +25,8 @@ interface RecordBatchFetcher {
    * Fetches from several partitions. If the size limit is reached, partitions earlier in the list
    * take priority.
    *
-   * @return the results by partition. Partitions that were cut off by the size limit are omitted
-   *     and must be requested again
+   * @return the results by partition. Partitions that were cut off by the size limit, or timed out
+   *     in remote storage, are omitted and must be requested again
    */
   Map<Integer, Result> fetch(List<Read> reads, RecordScanLimiter budget);
 }

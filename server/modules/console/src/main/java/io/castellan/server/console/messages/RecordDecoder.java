@@ -102,7 +102,7 @@ final class RecordDecoder {
         && !format.isRaw()
         && (format.isScalar()
             || id != null
-            || InternalTopics.contains(topic)
+            || InternalTopics.isCoordinators(topic)
             || (bytes.isReadable() && bytes.getByte(bytes.readerIndex()) == 0));
   }
 
@@ -133,7 +133,7 @@ final class RecordDecoder {
     if (format.fits(size)) {
       return Decoded.of(format.label(), scalar(format, bytes), null);
     }
-    if (InternalTopics.contains(topic)) {
+    if (InternalTopics.isCoordinators(topic)) {
       return read("Kafka", null, size, () -> internal.apply(bytes));
     }
     Framed framed = unframe(bytes, idHeader);

@@ -4,18 +4,24 @@ import io.castellan.server.console.common.ConsoleException;
 import java.util.Set;
 
 /**
- * The topics in which Kafka's coordinators store their state. Brokers accept requests to delete
- * them or to add partitions, but either loses that state, so the console offers neither.
+ * The topics in which Kafka's coordinators and tiered storage keep their state. Brokers accept
+ * requests to delete them or to add partitions, but either loses that state, so the console offers
+ * neither.
  */
 public final class InternalTopics {
-  private static final Set<String> NAMES =
+  private static final Set<String> COORDINATORS =
       Set.of("__consumer_offsets", "__transaction_state", "__share_group_state");
 
   private InternalTopics() {}
 
   /** Returns whether a topic is one of Kafka's internal topics. */
   public static boolean contains(String topic) {
-    return NAMES.contains(topic);
+    return isCoordinators(topic) || topic.equals("__remote_log_metadata");
+  }
+
+  /** Returns whether a topic holds the records of a coordinator. */
+  public static boolean isCoordinators(String topic) {
+    return COORDINATORS.contains(topic);
   }
 
   /**
@@ -26,7 +32,7 @@ public final class InternalTopics {
   static void reject(String topic, String attempt) {
     if (contains(topic)) {
       throw ConsoleException.badRequest(
-          "Cannot %s internal topic %s: the coordinators would lose the state that they store in it. If you intend that, use kafka-topics.sh."
+          "Cannot %s internal topic %s: the brokers would lose the state that they store in it. If you intend that, use kafka-topics.sh."
               .formatted(attempt, topic));
     }
   }

@@ -59,6 +59,8 @@ public record TopicConfigs(List<ConfigResource.ConfigEntry> configs) {
       case "retention.ms", "retention.bytes" ->
           "If this lowers the retention, the brokers delete the records beyond it.";
       case "cleanup.policy" -> "The brokers may delete records that the current policy keeps.";
+      case "remote.storage.enable" ->
+          "If this turns tiered storage off, the brokers delete the records in remote storage.";
       case "unclean.leader.election.enable" ->
           "An unclean leader election can lose acknowledged records.";
       default -> null;

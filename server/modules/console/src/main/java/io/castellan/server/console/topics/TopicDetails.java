@@ -8,14 +8,17 @@ import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ListPage;
+import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,8 +34,13 @@ public record TopicDetails(
     PartitionHealth health,
     @OpenApiDescription("End offsets minus start offsets; compacted topics hold fewer")
         long records,
-    @OpenApiDescription("The size of one replica of each partition; needs Describe on the cluster")
+    @OpenApiDescription("One replica of each partition, on disk; needs Describe on the cluster")
         @Nullable Long sizeBytes,
+    @OpenApiDescription("Whether the topic uses tiered storage") boolean tiered,
+    @OpenApiDescription("The sum over the partitions, if it is known for all")
+        @Nullable Long uploadLag,
+    @OpenApiDescription("The sum over the partitions, if it is known for all")
+        @Nullable Long remoteSizeBytes,
     ListPage<PartitionDetails> partitions,
     List<String> warnings) {
 
@@ -46,6 +54,7 @@ public record TopicDetails(
    * One partition of the topic.
    *
    * @param leader null if the partition is offline
+   * @param tiers null unless the topic is tiered
    */
   public record PartitionDetails(
       int partition,
@@ -55,9 +64,11 @@ public record TopicDetails(
       PartitionHealth health,
       @Nullable Long startOffset,
       @Nullable Long endOffset,
-      @Nullable Long sizeBytes) {}
+      @Nullable Long sizeBytes,
+      @Nullable PartitionTiers tiers) {}
 
-  static TopicDetails fetch(UserSession session, Selection input) {
+  static TopicDetails fetch(
+      UserSession session, Selection input, LocalServerStatusProvider servers) {
     KafkaClusterClient kafka = session.kafka();
     Metadata.Response.Topic topic = kafka.topic(input.topic());
     Set<Integer> leaders = new TreeSet<>();
@@ -74,6 +85,15 @@ public record TopicDetails(
     Map<PartitionId, Long> sizes =
         LogDirUsage.fetch(kafka, leaders, topics, warnings::add).partitionSizes();
 
+    Map<PartitionId, PartitionTiers> tiers =
+        PartitionTiers.fetch(
+            kafka,
+            topic,
+            starts,
+            ends,
+            // A broker has shown the local size only to a user who may describe the cluster.
+            id -> sizes.containsKey(id) ? servers.remoteBytes(id.topic(), id.partition()) : null,
+            warnings::add);
     List<Metadata.Response.Partition> sorted =
         topic.partitions().stream()
             .sorted(Comparator.comparingInt(Metadata.Response.Partition::partitionIndex))
@@ -81,12 +101,15 @@ public record TopicDetails(
     return new TopicDetails(
         input.topic(),
         topic.topicId().equals(Uuid.ZERO) ? null : topic.topicId().toString(),
-        topic.isInternal(),
+        topic.isInternal() || InternalTopics.contains(input.topic()),
         PartitionHealth.of(topic),
         ends.entrySet().stream()
             .mapToLong(end -> end.getValue() - starts.getOrDefault(end.getKey(), end.getValue()))
             .sum(),
         sizes.values().stream().reduce(Long::sum).orElse(null),
+        !tiers.isEmpty(),
+        total(tiers.values(), PartitionTiers::uploadLag),
+        total(tiers.values(), PartitionTiers::remoteSizeBytes),
         ListPage.of(sorted, input.page(), input.pageSize())
             .map(
                 partition -> {
@@ -99,8 +122,22 @@ public record TopicDetails(
                       PartitionHealth.of(partition),
                       starts.get(id),
                       ends.get(id),
-                      sizes.get(id));
+                      sizes.get(id),
+                      tiers.get(id));
                 }),
         List.copyOf(warnings));
+  }
+
+  private static @Nullable Long total(
+      Collection<PartitionTiers> all, Function<PartitionTiers, @Nullable Long> figure) {
+    long total = 0;
+    for (PartitionTiers tiers : all) {
+      Long value = figure.apply(tiers);
+      if (value == null) {
+        return null;
+      }
+      total += value;
+    }
+    return all.isEmpty() ? null : total;
   }
 }

@@ -56,8 +56,7 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
       PartitionHealth health,
       @OpenApiDescription("End offsets minus start offsets; compacted topics hold fewer")
           @Nullable Long records,
-      @OpenApiDescription(
-              "The size of one replica of each partition; needs Describe on the cluster")
+      @OpenApiDescription("One replica of each partition, on disk; needs Describe on the cluster")
           @Nullable Long sizeBytes) {}
 
   static TopicListPage fetch(UserSession session, Search input) {

@@ -1,5 +1,6 @@
 package io.castellan.server.console.topics;
 
+import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.RouteTable;
@@ -20,7 +21,7 @@ public final class TopicRoutes {
   public record NewTopicForm(int brokers) {}
 
   /** Registers the console's HTTP routes for topics. */
-  public static void addTo(RouteTable routes) {
+  public static void addTo(RouteTable routes, LocalServerStatusProvider servers) {
     routes
         .query(
             "/topics",
@@ -35,7 +36,7 @@ public final class TopicRoutes {
             "Describe a topic and its partitions",
             TopicDetails.Selection.class,
             TopicDetails.class,
-            TopicDetails::fetch)
+            (session, input) -> TopicDetails.fetch(session, input, servers))
         .page("topics/details.jte");
     routes
         .query(

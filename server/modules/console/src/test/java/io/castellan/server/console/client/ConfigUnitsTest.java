@@ -51,12 +51,19 @@ class ConfigUnitsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "retention.ms, 604800000, 7 d", "retention.ms, 5400000, 90 min",
-        "retention.ms, 5400001, ≈ 1 h 30 min", "retention.ms, -1, no limit",
-    "log.retention.hours, 168, 7 d", "flush.ms, 9223372036854775807, no limit", "flush.ms, 500,",
-        "local.retention.ms, -2,",
-    "segment.bytes, 1073741824, 1 GiB", "max.message.bytes, 1048588, ≈ 1.0 MiB",
-        "follower.replication.throttled.rate, 2048, 2 KiB/s", "num.partitions, 86400000,"
+    "retention.ms, 604800000, 7 d",
+    "retention.ms, 5400000, 90 min",
+    "retention.ms, 5400001, ≈ 1 h 30 min",
+    "retention.ms, -1, no limit",
+    "log.retention.hours, 168, 7 d",
+    "flush.ms, 9223372036854775807, no limit",
+    "flush.ms, 500,",
+    "local.retention.ms, -2,",
+    "local.retention.bytes, -1, no limit",
+    "segment.bytes, 1073741824, 1 GiB",
+    "max.message.bytes, 1048588, ≈ 1.0 MiB",
+    "follower.replication.throttled.rate, 2048, 2 KiB/s",
+    "num.partitions, 86400000,"
   })
   void numberIsShownWithItsUnit(String key, String value, @Nullable String readable) {
     assertEquals(readable, ConfigUnits.toReadable(key, value));

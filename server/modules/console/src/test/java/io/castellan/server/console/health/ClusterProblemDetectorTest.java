@@ -275,7 +275,8 @@ class ClusterProblemDetectorTest {
             BrokerHealth.withFenced(BrokerHealth.of(metadata, logDirs, probeFailures), fenced),
             minIsr,
             hanging,
-            lags);
+            lags,
+            Map.of());
     return ClusterProblemDetector.detect(
         new ClusterHealthSnapshot(kafka, null, ensemble, state, true, List.of()));
   }
