@@ -70,6 +70,12 @@ class ConfigPropertyDocsTest {
     for (ConfigKey key : table.keys()) {
       if (key.effect() == KeyEffect.KRAFT || key.effect() == KeyEffect.KRAFT_STYLE_ONLY) {
         row(code(key.name()), defaultOf(key), scopeOf(key), "KRaft mode. " + escape(key.meaning()));
+      } else if (key.effect() == KeyEffect.TIERED_STORAGE) {
+        row(
+            code(key.name()),
+            defaultOf(key),
+            scopeOf(key),
+            "Tiered storage. " + escape(key.meaning()));
       } else if (key.effect() != KeyEffect.OBEYED) {
         withoutEffect.computeIfAbsent(key.effect(), e -> new ArrayList<>()).add(code(key.name()));
       } else if (hasScopes) {

@@ -98,6 +98,10 @@ final class SingleBrokerTestCluster implements AutoCloseable {
     return broker.logCluster();
   }
 
+  @Nullable String tieringProblem() {
+    return broker.tieringProblem();
+  }
+
   ServerMetricsReader brokerMetrics() {
     return broker.metrics();
   }

@@ -173,7 +173,7 @@ class TieredTopicTest {
   private static void assertInvalid(Executable request) {
     Throwable cause = assertThrows(ExecutionException.class, request).getCause();
     String message = assertInstanceOf(InvalidConfigurationException.class, cause).toString();
-    assertTrue(message.contains("Castellan does not support"), message);
+    assertTrue(message.contains("remote.log.storage.system.enable is false"), message);
   }
 
   private static void awaitOffline(Admin admin, String topic) throws Exception {

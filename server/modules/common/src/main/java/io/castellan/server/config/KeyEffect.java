@@ -56,8 +56,8 @@ public enum KeyEffect {
    * stores records in the newest format.
    */
   FORMAT("records are stored in the newest format and down-converted for older consumers"),
-  /** The key configures tiered storage (KIP-405), which Castellan does not support. */
-  TIERED_STORAGE("tiered storage is not supported"),
+  /** The key has an effect only if the broker has tiered storage (KIP-405). */
+  TIERED_STORAGE("tiered storage is off"),
   /** The key has an effect only if the metadata is in a KRaft log. */
   KRAFT("the key belongs to KRaft, and this broker keeps its metadata in ZooKeeper"),
   /**

@@ -36,7 +36,14 @@ public record KeyReport(
         // provider reads it.
         continue;
       }
-      if (key == null) {
+      if (TieredStorageSettings.isPluginKey(settings, name)
+          || (key != null && key.effect() == KeyEffect.TIERED_STORAGE)) {
+        // Tiered storage reports the keys of the store that it does not use.
+        if (!TieredStorageSettings.isOn(settings)
+            && !name.equals(TieredStorageSettings.SYSTEM_KEY)) {
+          add(withoutEffect, KeyEffect.TIERED_STORAGE, name);
+        }
+      } else if (key == null) {
         unknown.add(settings.diagnostics().unknownKey(name, suggestion(name)));
       } else if (listener != null && !listener.equals(listener.toLowerCase(Locale.ROOT))) {
         String suggestion =
@@ -105,7 +112,7 @@ public record KeyReport(
 
   /**
    * Returns the log lines about config keys without effect, one line per reason, such as {@code no
-   * effect: a, b (tiered storage is not supported)}.
+   * effect: a, b (tiered storage is off)}.
    */
   public List<String> withoutEffectLines() {
     List<String> lines = new ArrayList<>();

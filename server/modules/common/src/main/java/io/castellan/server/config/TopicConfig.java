@@ -34,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * @param segmentMs the age at which a segment rolls
  * @param segmentJitterMs the maximum random jitter subtracted from that age
  * @param conversion the recompression and down-conversion config
+ * @param tiering the tiered storage config
  */
 public record TopicConfig(
     boolean compact,
@@ -59,7 +60,61 @@ public record TopicConfig(
     int segmentIndexBytes,
     long segmentMs,
     long segmentJitterMs,
-    RecordConversion conversion) {
+    RecordConversion conversion,
+    TopicTiering tiering) {
+  /** Creates the config of a topic that is not tiered. */
+  public TopicConfig(
+      boolean compact,
+      boolean delete,
+      long deleteRetentionMs,
+      double minCleanableDirtyRatio,
+      long minCompactionLagMs,
+      long maxCompactionLagMs,
+      String compressionType,
+      long fileDeleteDelayMs,
+      long flushMessages,
+      long flushMs,
+      int indexIntervalBytes,
+      int maxMessageBytes,
+      boolean logAppendTime,
+      long timestampBeforeMaxMs,
+      long timestampAfterMaxMs,
+      int minInsyncReplicas,
+      boolean preallocate,
+      long retentionBytes,
+      long retentionMs,
+      int segmentBytes,
+      int segmentIndexBytes,
+      long segmentMs,
+      long segmentJitterMs,
+      RecordConversion conversion) {
+    this(
+        compact,
+        delete,
+        deleteRetentionMs,
+        minCleanableDirtyRatio,
+        minCompactionLagMs,
+        maxCompactionLagMs,
+        compressionType,
+        fileDeleteDelayMs,
+        flushMessages,
+        flushMs,
+        indexIntervalBytes,
+        maxMessageBytes,
+        logAppendTime,
+        timestampBeforeMaxMs,
+        timestampAfterMaxMs,
+        minInsyncReplicas,
+        preallocate,
+        retentionBytes,
+        retentionMs,
+        segmentBytes,
+        segmentIndexBytes,
+        segmentMs,
+        segmentJitterMs,
+        conversion,
+        TopicTiering.NONE);
+  }
 
   /**
    * Returns a topic's effective config.
@@ -95,7 +150,8 @@ public record TopicConfig(
         topic.getInt("segment.index.bytes"),
         topic.getLong("segment.ms"),
         topic.getLong("segment.jitter.ms"),
-        RecordConversion.of(topic));
+        RecordConversion.of(topic),
+        TopicTiering.of(topic, broker));
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.castellan.server.lane;
 
 import io.netty.util.concurrent.DefaultThreadFactory;
-import java.util.concurrent.ArrayBlockingQueue;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +29,7 @@ public final class BoundedWorkerPool implements AutoCloseable {
             threads,
             IDLE_SECONDS,
             TimeUnit.SECONDS,
-            new ArrayBlockingQueue<>(queueCapacity),
+            new LinkedBlockingQueue<>(queueCapacity),
             new DefaultThreadFactory(name, true));
     pool.allowCoreThreadTimeOut(true);
   }
@@ -44,10 +44,38 @@ public final class BoundedWorkerPool implements AutoCloseable {
     }
   }
 
+  /** Changes the number of threads. Running tasks finish first. */
+  public synchronized void resize(int threads) {
+    pool.setMaximumPoolSize(Math.max(threads, pool.getCorePoolSize()));
+    pool.setCorePoolSize(threads);
+    pool.setMaximumPoolSize(threads);
+  }
+
+  /** Returns the number of tasks that wait for a thread. */
+  public int queued() {
+    return pool.getQueue().size();
+  }
+
+  /** Returns the share of the threads that run no task. */
+  public double idleShare() {
+    return Math.max(0, 1 - (double) pool.getActiveCount() / pool.getCorePoolSize());
+  }
+
+  /** Discards the waiting tasks, and lets the running ones end without an interrupt. */
+  public void shutdown() {
+    pool.shutdown();
+    pool.getQueue().clear();
+  }
+
   /** Discards the waiting tasks, interrupts the running ones, and waits briefly for them to end. */
   @Override
   public void close() {
     pool.shutdownNow();
+    awaitTermination();
+  }
+
+  /** Waits briefly for the running tasks to end. */
+  public void awaitTermination() {
     try {
       pool.awaitTermination(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

@@ -177,6 +177,15 @@ public final class DynamicConfigUpdateValidator {
               ? "Value must not be -1 as log.retention." + unit + " value is set as " + total + "."
               : "Value must not be more than log.retention." + unit + " property value: " + total);
     }
+    String lagKey = "log.remote.copy.lag." + unit;
+    long lag = after.getLong(lagKey);
+    long effective = local == SAME_AS_TOTAL ? total : local;
+    if ((changed || lag != before.getLong(lagKey)) && effective >= 0 && lag > effective) {
+      throw ConfigException.invalid(
+          lagKey,
+          Long.toString(lag),
+          "Value must not exceed " + key + " (effective value: " + effective + ")");
+    }
   }
 
   private static long retentionMs(Settings settings) {

@@ -7,17 +7,14 @@ import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
 import io.castellan.server.config.ValueType;
-import io.castellan.server.kafka.store.UnsupportedTopics;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /** Validates topic configs and applies incremental config changes. */
@@ -47,48 +44,13 @@ public final class TopicConfigValidator {
   /** Validates the config of a new topic. */
   public static void validate(Map<String, String> config, Settings broker)
       throws InvalidAdminRequestException {
-    validateTiering(Map.of(), config, false);
     try {
       checkCompactionLags(TopicConfig.settings(config, broker));
     } catch (ConfigException e) {
       throw new InvalidAdminRequestException(
           ErrorCode.INVALID_CONFIG, String.valueOf(e.getMessage()));
     }
-  }
-
-  /**
-   * Rejects a change that turns tiered storage on, or that affects the remote segments of a topic
-   * that Apache Kafka has tiered. Other changes are allowed, because a reassignment away from this
-   * broker sets throttles in the topic's config.
-   */
-  public static void validateTiering(
-      Map<String, String> before, Map<String, String> after, boolean tiered)
-      throws InvalidAdminRequestException {
-    if (UnsupportedTopics.enablesTiering(after) && !UnsupportedTopics.enablesTiering(before)) {
-      throw new InvalidAdminRequestException(
-          ErrorCode.INVALID_CONFIG,
-          "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with"
-              + " remote log storage. Castellan does not support remote.storage.enable=true.");
-    }
-    if (!tiered) {
-      return;
-    }
-    Set<String> changed = new TreeSet<>(before.keySet());
-    changed.addAll(after.keySet());
-    changed.removeIf(
-        name ->
-            Objects.equals(before.get(name), after.get(name))
-                || !(name.startsWith("remote.")
-                    || name.startsWith("local.retention.")
-                    || name.equals("cleanup.policy")));
-    if (!changed.isEmpty()) {
-      throw new InvalidAdminRequestException(
-          ErrorCode.INVALID_CONFIG,
-          "Cannot change "
-              + String.join(", ", changed)
-              + ": the topic uses tiered storage, which Castellan does not support. Send the"
-              + " request to an Apache Kafka broker.");
-    }
+    TieringValidator.validate(Map.of(), config, broker, false);
   }
 
   private static void checkCompactionLags(Settings settings) throws InvalidAdminRequestException {

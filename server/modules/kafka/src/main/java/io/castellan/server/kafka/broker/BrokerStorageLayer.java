@@ -214,6 +214,7 @@ record BrokerStorageLayer(
         LogSettings.of(settings.effective()).recoveryThreadsPerDir(),
         config.topicDefaults(),
         (topic, stored) -> logConfigs.resolve(topic, stored, settings.effective()),
+        unsupported::configAtStartup,
         unsupported::refusalAtStartup,
         unsupported::refusal);
   }

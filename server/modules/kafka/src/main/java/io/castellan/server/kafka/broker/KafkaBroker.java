@@ -5,6 +5,7 @@ import static io.castellan.server.kafka.broker.FutureAwaiter.await;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.StartupTopicSpec;
+import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.config.TransactionSettings;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.kafka.handler.metadata.MetadataQuorumDescriber;
@@ -21,11 +22,13 @@ import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
 import io.castellan.server.kafka.store.AclStore;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.UnsupportedTopics;
+import io.castellan.server.kafka.tier.RemoteLogManager;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
@@ -85,6 +88,7 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable IsrRejoinTracker rejoin;
   private @Nullable BrokerNetworkLayer networkLayer;
   private @Nullable DataLayers dataLayers;
+  private @Nullable RemoteLogManager remoteLogs;
 
   /** What the broker reads from the metadata store before it opens its logs. */
   private record StoredState(
@@ -192,9 +196,15 @@ public final class KafkaBroker implements AutoCloseable {
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
     BrokerNetworkLayer network = bindListeners();
+    TieringService tiering =
+        TieringService.open(config.settings(), directories.online().get(0).path(), runtime);
     ClusterAndBrokerId identity = connect(connector, network, directories);
     StoredState stored = loadStoredState(network, directories);
-    DataLayers data = recoverLogs(network, directories, stored, onAllLogDirsFailed);
+    DataLayers data = recoverLogs(network, directories, stored, tiering, onAllLogDirsFailed);
+    if (tiering != null) {
+      remoteLogs = tiering.start(stored.settings, lifecycle(), logCluster(network, data), runtime);
+      monitoring().declare(remoteLogs::declareMetrics);
+    }
     registerHandlers(network, stored, data, quorum);
     followMetadata(network, stored, data);
     join(network, data);
@@ -259,7 +269,8 @@ public final class KafkaBroker implements AutoCloseable {
   private StoredState loadStoredState(BrokerNetworkLayer network, LogDirectories directories)
       throws Exception {
     ConfigStore configs = lifecycle().store().configs();
-    UnsupportedTopics unsupported = new UnsupportedTopics();
+    UnsupportedTopics unsupported =
+        new UnsupportedTopics(TieredStorageSettings.reasonOff(config.settings()));
     await(
         unsupported.load(
             configs, new TieredStorageTraces(config.settings(), directories)::existFor));
@@ -279,12 +290,13 @@ public final class KafkaBroker implements AutoCloseable {
       BrokerNetworkLayer network,
       LogDirectories directories,
       StoredState stored,
+      @Nullable RemoteLogService tiering,
       Runnable onAllLogDirsFailed)
       throws Exception {
     PartitionHeapCheck.run(directories, StateBudget.PROCESS, Runtime.getRuntime().maxMemory());
     monitoring().setState(BrokerState.RECOVERY);
     ReplicationService replication =
-        new ReplicationService(config, lifecycle(), network.interBroker());
+        new ReplicationService(config, lifecycle(), network.interBroker(), tiering);
     BrokerStorageLayer storage =
         BrokerStorageLayer.start(
             config,
@@ -449,12 +461,19 @@ public final class KafkaBroker implements AutoCloseable {
   /** Returns what another server in the process may use of this broker. It holds no state. */
   public LogCluster logCluster() {
     DataLayers data = Objects.requireNonNull(dataLayers, "The broker has not started");
+    return logCluster(Objects.requireNonNull(networkLayer), data);
+  }
+
+  private LogCluster logCluster(BrokerNetworkLayer network, DataLayers data) {
     return new BrokerLogCluster(
-        config,
-        lifecycle(),
-        data.storage.replicaManager(),
-        Objects.requireNonNull(networkLayer).forLogCluster(),
-        data.reads);
+        config, lifecycle(), data.storage.replicaManager(), network.forLogCluster(), data.reads);
+  }
+
+  /**
+   * Returns why tiered storage is failing, or null if it works or is off. Callable from any thread.
+   */
+  public @Nullable String tieringProblem() {
+    return remoteLogs == null ? null : remoteLogs.problem();
   }
 
   /** Returns the broker's metrics. */

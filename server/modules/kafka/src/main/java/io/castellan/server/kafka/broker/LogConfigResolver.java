@@ -2,7 +2,12 @@ package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.config.TopicTiering;
+import io.castellan.server.kafka.admin.TopicNames;
+import io.castellan.server.kafka.store.UnsupportedTopics;
+import io.castellan.server.logs.LogCluster;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -44,6 +49,11 @@ final class LogConfigResolver {
    * @param overrides the topic's stored overrides
    */
   TopicConfig resolve(String topic, Map<String, String> overrides, Settings broker) {
+    if (overrides.containsKey(TopicTiering.KEY) && isNeverTiered(topic)) {
+      Map<String, String> local = new HashMap<>(overrides);
+      local.remove(TopicTiering.KEY);
+      return resolve(topic, local, broker);
+    }
     CacheEntry cached = last;
     if (cached != null && cached.matches(topic, overrides, broker)) {
       return cached.config;
@@ -73,5 +83,12 @@ final class LogConfigResolver {
         usable.put(limit, "-1");
       }
     }
+  }
+
+  /** Returns true for the topics that the broker reads from its own disk. They ignore the key. */
+  private static boolean isNeverTiered(String topic) {
+    return TopicNames.isInternal(topic)
+        || LogCluster.isPrivate(topic)
+        || topic.equals(UnsupportedTopics.METADATA_TOPIC);
   }
 }

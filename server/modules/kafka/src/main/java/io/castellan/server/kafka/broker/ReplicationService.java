@@ -10,6 +10,7 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
+import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.partition.ReplicationContext;
 import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
 import io.castellan.server.kafka.replication.fetcher.ReplicaFetcherConfig;
@@ -20,6 +21,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and wires the replica fetchers, replication throttles and ISR dependencies of this
@@ -31,6 +33,7 @@ final class ReplicationService implements AutoCloseable {
   private final MetadataCache metadataCache;
   private final ReplicaFetcherManager fetchers;
   private final PartitionReplicationStats stats;
+  private final @Nullable RemoteLogService remoteLogs;
 
   /**
    * Creates the replica fetchers.
@@ -38,7 +41,11 @@ final class ReplicationService implements AutoCloseable {
    * @param lifecycle provides the cluster metadata; its broker ID must already be known
    */
   ReplicationService(
-      BrokerConfig config, BrokerLifecycle lifecycle, InterBrokerTransport interBroker) {
+      BrokerConfig config,
+      BrokerLifecycle lifecycle,
+      InterBrokerTransport interBroker,
+      @Nullable RemoteLogService remoteLogs) {
+    this.remoteLogs = remoteLogs;
     this.config = config;
     this.lifecycle = lifecycle;
     this.metadataCache = lifecycle.metadataCache();
@@ -110,7 +117,8 @@ final class ReplicationService implements AutoCloseable {
         brokerLiveness(),
         lifecycle.controllerClient().isrChangeSubmitter(),
         fetchers,
-        stats);
+        stats,
+        remoteLogs);
   }
 
   /**

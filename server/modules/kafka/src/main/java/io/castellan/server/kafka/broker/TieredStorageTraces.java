@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.kafka.log.CheckpointFileFormat;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
@@ -14,12 +15,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 
-/** Looks in a broker's config and files for signs that Apache Kafka used tiered storage. */
+/** Looks in a broker's config and files for signs that tiered storage was used. */
 record TieredStorageTraces(Settings settings, LogDirectories directories) {
   /** Apache Kafka creates this in its first log directory whenever tiered storage is enabled. */
   private static final String INDEX_CACHE = "remote-log-index-cache";
-
-  private static final String MANAGER_KEY = "remote.log.metadata.manager.class.name";
 
   boolean existFor(String topic) {
     return hasCustomManager()
@@ -32,8 +31,8 @@ record TieredStorageTraces(Settings settings, LogDirectories directories) {
 
   /** Only the default manager can be recognized by its metadata topic. */
   private boolean hasCustomManager() {
-    return settings.getBoolean("remote.log.storage.system.enable")
-        && !settings.getText(MANAGER_KEY).endsWith(".TopicBasedRemoteLogMetadataManager");
+    return settings.getBoolean(TieredStorageSettings.SYSTEM_KEY)
+        && TieredStorageSettings.hasCustomMetadataManager(settings);
   }
 
   /** Returns whether a log's first leader epoch starts before its first local segment. */

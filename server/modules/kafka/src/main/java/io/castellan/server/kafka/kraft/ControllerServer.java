@@ -16,6 +16,7 @@ import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.SocketLimits;
+import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.kafka.broker.AdminApis;
 import io.castellan.server.kafka.broker.ClientQuotaLoader;
 import io.castellan.server.kafka.broker.DelegationTokenManager;
@@ -114,7 +115,10 @@ final class ControllerServer implements AutoCloseable {
     MetadataCache cache = controller.cache();
     AdminApis admin = new AdminApis(registry, config, cache);
     admin.serveTopics(controller.topics(), controller);
-    admin.serveConfigs(controller.configs(), new UnsupportedTopics(), null);
+    admin.serveConfigs(
+        controller.configs(),
+        new UnsupportedTopics(TieredStorageSettings.reasonOff(config.settings())),
+        null);
     DelegationTokenManager tokens =
         new DelegationTokenManager(DelegationTokenSettings.of(config.settings()), lane.clock());
     var unused = tokens.start(cache, controller.tokens(), lane);

@@ -45,7 +45,7 @@ public final class CheckpointFileFormat {
     return text == null || text.isEmpty() ? List.of() : parse(text, fields, checkpoint.path());
   }
 
-  private static List<String[]> parse(String text, int fields, Path path) {
+  static List<String[]> parse(String text, int fields, Path path) {
     String[] lines = text.split("\n", -1);
     if (lines.length < 2 || !lines[0].trim().equals(VERSION)) {
       throw StorageException.corrupt(

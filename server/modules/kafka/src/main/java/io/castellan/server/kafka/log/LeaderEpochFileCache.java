@@ -161,7 +161,20 @@ public final class LeaderEpochFileCache {
 
   private static List<Entry> read(CheckpointFile checkpoint) {
     Path path = checkpoint.path();
-    List<String[]> lines = CheckpointFileFormat.read(checkpoint, 2);
+    return entries(CheckpointFileFormat.read(checkpoint, 2), path);
+  }
+
+  /**
+   * Parses the content of a checkpoint file.
+   *
+   * @throws StorageException if it is malformed
+   */
+  public static List<Entry> parse(String text) {
+    Path name = Path.of(FILE);
+    return entries(CheckpointFileFormat.parse(text, 2, name), name);
+  }
+
+  private static List<Entry> entries(List<String[]> lines, Path path) {
     List<Entry> entries = new ArrayList<>(lines.size());
     for (String[] line : lines) {
       int epoch = (int) CheckpointFileFormat.parseLong(line[0], path);
@@ -273,10 +286,7 @@ public final class LeaderEpochFileCache {
     return entries.stream().filter(entry -> entry.startOffset < offset).toList();
   }
 
-  /**
-   * Replaces the leader epochs with those saved in the {@code castellan.mark} file, from which
-   * crash recovery resumes.
-   */
+  /** Replaces the leader epochs with those of a {@link RecoveryMark} or a {@link LogPrefix}. */
   void restore(List<Entry> saved) {
     entries = List.copyOf(saved);
     dirty = true;
@@ -296,11 +306,13 @@ public final class LeaderEpochFileCache {
   }
 
   private void write() {
-    List<String> lines = new ArrayList<>(entries.size());
-    for (Entry entry : entries) {
-      lines.add(entry.epoch + " " + entry.startOffset);
-    }
-    checkpoint.write(CheckpointFileFormat.format(lines));
+    checkpoint.write(format(entries));
     dirty = false;
+  }
+
+  /** Returns the content of a checkpoint file. */
+  public static String format(List<Entry> entries) {
+    return CheckpointFileFormat.format(
+        entries.stream().map(entry -> entry.epoch + " " + entry.startOffset).toList());
   }
 }

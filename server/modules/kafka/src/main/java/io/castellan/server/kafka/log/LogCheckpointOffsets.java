@@ -5,7 +5,7 @@ import io.castellan.server.kafka.common.TopicPartition;
 /**
  * The offsets of one log to checkpoint, captured on its lane.
  *
- * @param logStartOffset the log start offset, or -1 if it equals the first segment's base offset
+ * @param logStartOffset the log start offset, or -1 if the first segment's base offset implies it
  * @param cleanerOffset the first dirty offset, or -1 if the log was never compacted
  */
 public record LogCheckpointOffsets(

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.config.TopicTiering;
 import io.castellan.server.kafka.log.segment.LogSegment;
 
 /**
@@ -9,7 +10,8 @@ import io.castellan.server.kafka.log.segment.LogSegment;
  *
  * <p>A segment is deletable only if it lies entirely below the high watermark. Without {@code
  * cleanup.policy=delete}, age and size are ignored, but segments below the log start offset are
- * still deleted.
+ * still deleted. A log that is being uploaded obeys the local retention instead, and keeps each
+ * segment until its upload has been recorded.
  */
 final class LogRetentionPolicy {
   /**
@@ -24,42 +26,67 @@ final class LogRetentionPolicy {
    */
   private static final long CLOCK_SKEW_MS = 10 * 60_000;
 
-  private LogRetentionPolicy() {}
+  private final LogView view;
+  private final LogSegment[] segments;
+  private final TopicTiering tiering;
+  private final long nowMs;
+  private final long retentionMs;
+  private final long retentionBytes;
+  private final long firstPendingOffset;
+
+  LogRetentionPolicy(LogView view, TopicConfig config, long nowMs) {
+    this.view = view;
+    this.segments = view.segments();
+    this.tiering = config.tiering();
+    this.nowMs = nowMs;
+    this.retentionMs =
+        tiering.copies() ? tiering.localRetentionMs() : config.delete() ? config.retentionMs() : -1;
+    this.retentionBytes =
+        tiering.copies()
+            ? tiering.localRetentionBytes()
+            : config.delete() ? config.retentionBytes() : -1;
+    RemoteLog remote = view.remote();
+    this.firstPendingOffset =
+        remote == null ? RemoteLog.NO_OFFSET : remote.firstPendingOffset(view);
+  }
 
   /**
    * Returns the number of oldest segments to delete. This includes the active segment only if it
    * also breaches retention.
    */
-  static int deletableCount(
-      LogSegment[] segments,
-      TopicConfig config,
-      long logStartOffset,
-      long highWatermark,
-      long logEndOffset,
-      long nowMs) {
-    int count = countBelowLogStart(segments, logStartOffset);
-    if (config.delete()) {
-      count = Math.max(count, countByAge(segments, config, nowMs));
-      count = Math.max(count, countBySize(segments, config));
+  int deletableCount() {
+    long limit = view.highWatermark();
+    if (tiering.copies() || (tiering.enabled() && firstPendingOffset == RemoteLog.NO_OFFSET)) {
+      limit = Math.min(limit, Math.max(firstPendingOffset, view.logStartOffset()));
     }
-    while (count > 0 && endOffsetOf(segments, count - 1, logEndOffset) > highWatermark) {
+    int count = Math.max(countBelowLogStart(segments, view.logStartOffset()), breachingCount());
+    while (count > 0 && endOffsetOf(count - 1) > limit) {
       count--;
     }
     return count;
   }
 
-  /**
-   * Returns, for logging, the reason why the oldest {@code count} segments are deleted: the log
-   * start offset, {@code retention.ms} or {@code retention.bytes}.
-   */
-  static String deletionReason(
-      LogSegment[] segments, int count, TopicConfig config, long logStartOffset, long nowMs) {
-    if (countBelowLogStart(segments, logStartOffset) >= count) {
+  /** Returns true if the records below an offset are in tiered storage. */
+  boolean isUploaded(long endOffset) {
+    return endOffset <= firstPendingOffset;
+  }
+
+  /** Returns true if only the active segment remains, and it must be uploaded before it can go. */
+  boolean mustRollToUpload(int deletableCount) {
+    return tiering.copies()
+        && deletableCount == segments.length - 1
+        && breachingCount() == segments.length;
+  }
+
+  /** Returns, for logging, the reason why the oldest {@code count} segments are deleted. */
+  String reason(int count) {
+    if (countBelowLogStart(segments, view.logStartOffset()) >= count) {
       return REASON_BELOW_LOG_START;
     }
-    return countByAge(segments, config, nowMs) >= count
-        ? "retention.ms=" + config.retentionMs()
-        : "retention.bytes=" + config.retentionBytes();
+    return (tiering.copies() ? "local." : "")
+        + (countByAge() >= count
+            ? "retention.ms=" + retentionMs
+            : "retention.bytes=" + retentionBytes);
   }
 
   /**
@@ -82,44 +109,51 @@ final class LogRetentionPolicy {
     return count;
   }
 
-  private static int countByAge(LogSegment[] segments, TopicConfig config, long nowMs) {
-    if (config.retentionMs() < 0) {
-      return 0;
-    }
+  private int breachingCount() {
+    return Math.max(countByAge(), countBySize());
+  }
+
+  private int countByAge() {
     int count = 0;
-    while (count < segments.length
-        && nowMs - segments[count].largestTimestampMs() > config.retentionMs()
-        && !isEmptyActiveSegment(segments, count)) {
+    while (retentionMs >= 0
+        && count < segments.length
+        && nowMs - timestampMs(segments[count]) > retentionMs
+        && !isEmptyActiveSegment(count)) {
       count++;
     }
     return count;
   }
 
+  /**
+   * A timestamp in the future does not keep a segment on the disk if the store keeps its records.
+   */
+  private long timestampMs(LogSegment segment) {
+    long largestMs = segment.largestTimestampMs();
+    return tiering.copies() && largestMs > nowMs ? segment.lastModifiedMs() : largestMs;
+  }
+
   /** Returns true for an empty active segment, which never breaches retention. */
-  private static boolean isEmptyActiveSegment(LogSegment[] segments, int index) {
+  private boolean isEmptyActiveSegment(int index) {
     return index == segments.length - 1 && segments[index].sizeInBytes() == 0;
   }
 
-  private static int countBySize(LogSegment[] segments, TopicConfig config) {
-    if (config.retentionBytes() < 0) {
+  private int countBySize() {
+    if (retentionBytes < 0) {
       return 0;
     }
-    long excess = -config.retentionBytes();
-    for (LogSegment segment : segments) {
-      excess += segment.sizeInBytes();
-    }
+    long excess = view.sizeInBytes() - retentionBytes;
     int count = 0;
     // Empty segments left by compaction count as deletable, so that they do not block later ones.
     while (count < segments.length
         && excess - segments[count].sizeInBytes() >= 0
-        && !isEmptyActiveSegment(segments, count)) {
+        && !isEmptyActiveSegment(count)) {
       excess -= segments[count].sizeInBytes();
       count++;
     }
     return count;
   }
 
-  private static long endOffsetOf(LogSegment[] segments, int index, long logEndOffset) {
-    return index + 1 < segments.length ? segments[index + 1].baseOffset() : logEndOffset;
+  private long endOffsetOf(int index) {
+    return index + 1 < segments.length ? segments[index + 1].baseOffset() : view.logEndOffset();
   }
 }

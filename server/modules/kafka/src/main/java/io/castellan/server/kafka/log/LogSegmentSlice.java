@@ -2,8 +2,7 @@ package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
-import io.castellan.server.kafka.log.segment.LogSegment;
-import io.castellan.server.kafka.log.segment.PageCacheEstimator;
+import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.SegmentBatchHeaderCursor;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -19,32 +18,32 @@ import java.util.List;
  * file open: call {@link #release} exactly once, from any thread, after the last byte is sent.
  */
 public final class LogSegmentSlice {
-  private final LogView view;
-  private final LogSegment segment;
+  private final SliceSource source;
   private final int position;
   private final int size;
 
-  /** Creates a slice that takes over one reference to the segment. */
-  LogSegmentSlice(LogView view, LogSegment segment, int position, int size) {
-    this.view = view;
-    this.segment = segment;
+  /** Creates a slice that takes over one reference to its source. */
+  public LogSegmentSlice(SliceSource source, int position, int size) {
+    this.source = source;
     this.position = position;
     this.size = size;
   }
 
-  /** Returns the log view that this slice was read from. */
-  LogView view() {
-    return view;
+  /**
+   * Returns the aborted transactions that overlap the slice, for a {@code read_committed} reader.
+   */
+  public List<AbortedTxn> abortedTxns(long fetchOffset) {
+    return source.abortedTxns(fetchOffset, position + size);
   }
 
   /** Returns the segment's file channel, for positional reads and sendfile only. */
   public FileChannel channel() {
-    return segment.channel();
+    return source.channel();
   }
 
   /** Returns the path of the segment file, for use in log and error messages. */
   public Path path() {
-    return segment.path();
+    return source.path();
   }
 
   /** Returns the slice's start position in the file. */
@@ -62,7 +61,7 @@ public final class LogSegmentSlice {
    * than this slice.
    */
   public boolean hasLaterSegment(FetchIsolation isolation) {
-    return view.isInLaterSegment(view.maxReadOffset(isolation), segment.baseOffset());
+    return source.hasLaterSegment(isolation);
   }
 
   /**
@@ -70,7 +69,7 @@ public final class LogSegmentSlice {
    * should {@linkplain #loadIntoPageCache load it} before it is sent.
    */
   public boolean isLikelyCached() {
-    return segment.isCached(position, size, view.visibleBytes(segment));
+    return source.isCached(position, size);
   }
 
   /**
@@ -78,7 +77,7 @@ public final class LogSegmentSlice {
    * client fetching them is caught up.
    */
   public boolean isRecentlyWritten() {
-    return segment.pageCache().isRecentlyWritten(position, segment.sizeInBytes());
+    return source.isRecentlyWritten(position);
   }
 
   /**
@@ -87,15 +86,14 @@ public final class LogSegmentSlice {
    * @return false if the reader is catching up from disk, true if all or most of its data is cached
    */
   public boolean loadIntoPageCache() {
-    return segment.loadIntoPageCache(position, size, view.visibleBytes(segment));
+    return source.loadIntoPageCache(position, size);
   }
 
   /**
    * Prefetches the next slice-sized range of the segment into the page cache. May block on disk.
    */
   public void readAhead() throws IOException {
-    int end = position + size;
-    PageCacheEstimator.readAhead(channel(), end, Math.min(size, segment.sizeInBytes() - end));
+    source.readAhead(position + size, size);
   }
 
   /**
@@ -113,10 +111,6 @@ public final class LogSegmentSlice {
       }
       totalRead += bytesRead;
     }
-  }
-
-  public long segmentBaseOffset() {
-    return segment.baseOffset();
   }
 
   /**
@@ -153,12 +147,12 @@ public final class LogSegmentSlice {
    * release the sub-slice instead of this slice.
    */
   public LogSegmentSlice subSlice(int from, int length) {
-    return new LogSegmentSlice(view, segment, position + from, length);
+    return new LogSegmentSlice(source, position + from, length);
   }
 
   /** Returns a sub-slice with its own reference, so both slices must be released. */
   public LogSegmentSlice retainedSubSlice(int from, int length) {
-    if (!segment.retain()) {
+    if (!source.retain()) {
       throw new IllegalStateException("Log slice was used after it was released: " + this);
     }
     return subSlice(from, length);
@@ -166,7 +160,7 @@ public final class LogSegmentSlice {
 
   /** Releases the reference to the segment. */
   public void release() {
-    segment.release();
+    source.release();
   }
 
   @Override

@@ -55,6 +55,7 @@ public final class LogView {
   private final RecordTimestampAndOffset activeMaxTimestamp;
 
   private final List<LeaderEpochFileCache.Entry> leaderEpochs;
+  private final @Nullable RemoteLog remote;
   private final Supplier<LogView> latestView;
 
   /**
@@ -70,7 +71,9 @@ public final class LogView {
       LogSegments segments,
       long firstUnstableOffset,
       List<LeaderEpochFileCache.Entry> leaderEpochs,
+      @Nullable RemoteLog remote,
       Supplier<LogView> latestView) {
+    this.remote = remote;
     this.segments = segments.array();
     this.activeBytes = segments.active().sizeInBytes();
     this.activeMaxTimestamp = segments.active().maxTimestamp();
@@ -88,8 +91,29 @@ public final class LogView {
     this.latestView = latestView;
   }
 
+  /** Returns the first offset of the log, which may be in tiered storage. */
   public long logStartOffset() {
     return logStartOffset;
+  }
+
+  /** Returns the first offset that is on this broker's disk. */
+  public long localStartOffset() {
+    return Math.max(logStartOffset, segments[0].baseOffset());
+  }
+
+  /** Returns true if the log has this offset only in tiered storage. */
+  public boolean isRemote(long offset) {
+    return offset >= logStartOffset && offset < segments[0].baseOffset();
+  }
+
+  /** Returns the log's part in tiered storage, or null if the topic is not tiered. */
+  public @Nullable RemoteLog remote() {
+    return remote;
+  }
+
+  /** Returns the leader epochs from the log start offset on, in ascending order. */
+  public List<LeaderEpochFileCache.Entry> leaderEpochs() {
+    return leaderEpochs;
   }
 
   /**
@@ -206,6 +230,15 @@ public final class LogView {
     long limit = maxReadOffset(isolation);
     if (offset >= limit || (maxBytes <= 0 && !minOneBatch)) {
       return LogReadResult.EMPTY;
+    }
+    if (isRemote(offset)) {
+      LogReadResult read =
+          remote == null || isolation == FetchIsolation.LOG_END
+              ? LogReadResult.MOVED
+              : remote.read(this, offset, maxBytes, isolation, minOneBatch);
+      if (read != null) {
+        return read;
+      }
     }
     try {
       return readBelow(limit, offset, maxBytes, minOneBatch, mayBlock);
@@ -351,7 +384,7 @@ public final class LogView {
       size = pending.validBytes(position, size);
     }
     segment.ensureOpen();
-    return new LogSegmentSlice(this, segment, position, size);
+    return new LogSegmentSlice(new LocalSliceSource(this, segment), position, size);
   }
 
   /**
@@ -366,18 +399,6 @@ public final class LogView {
     SegmentBatchHeaderCursor cursor =
         segments[index].findFrom(scanStartPosition(index, limit), limit, end);
     return cursor == null ? end : cursor.position();
-  }
-
-  /**
-   * Returns the aborted transactions that overlap a slice, for a {@code read_committed} Fetch
-   * response.
-   */
-  public List<AbortedTxn> abortedTxns(long fetchOffset, LogSegmentSlice slice) {
-    if (slice.view() != this) {
-      return slice.view().abortedTxns(fetchOffset, slice);
-    }
-    int firstSegmentIndex = floorIndex(slice.segmentBaseOffset());
-    return abortedTxns(firstSegmentIndex, fetchOffset, upperBound(firstSegmentIndex, slice));
   }
 
   /**
@@ -401,8 +422,9 @@ public final class LogView {
     return aborted;
   }
 
-  private long upperBound(int index, LogSegmentSlice slice) {
-    long bound = segments[index].upperBoundOffset((int) slice.position() + slice.sizeInBytes());
+  /** Returns an offset that is above all stable records before a position in a segment. */
+  long upperBound(int index, int endPosition) {
+    long bound = segments[index].upperBoundOffset(endPosition);
     if (bound >= 0) {
       return Math.min(bound, lastStableOffset);
     }
@@ -412,7 +434,8 @@ public final class LogView {
   }
 
   /**
-   * Returns the first record with a timestamp at or after the given one, or null if there is none.
+   * Returns the first local record with a timestamp at or after the given one, or null if there is
+   * none.
    */
   public @Nullable TimestampAndOffset offsetForTimestamp(long timestamp) {
     try {
@@ -452,7 +475,7 @@ public final class LogView {
   }
 
   /**
-   * Returns the first record with the log's largest timestamp (KIP-734), or null if no record has a
+   * Returns the first record with the largest local timestamp (KIP-734), or null if no record has a
    * timestamp. The record may be below the log start offset while its segment exists, because the
    * index stores only each segment's maximum.
    */
@@ -518,7 +541,7 @@ public final class LogView {
       offsets.add(logEndOffset);
     }
     for (int i = newest; i >= 0 && offsets.size() < maxCount; i--) {
-      offsets.add(Math.max(segments[i].baseOffset(), logStartOffset));
+      offsets.add(i == 0 ? logStartOffset : Math.max(segments[i].baseOffset(), logStartOffset));
     }
     List<Long> listed = offsets.subList(0, Math.min(Math.max(maxCount, 0), offsets.size()));
     long limit = maxReadOffset(isolation);

@@ -76,6 +76,7 @@ public final class PartitionLog {
   private final long checkpointedHighWatermark;
   private final long lostTailOffset;
   private PartitionLogEventListener owner = PartitionLogEventListener.NONE;
+  private @Nullable RemoteLog remote;
   private @Nullable Runnable nextChangeListener;
   private boolean staged;
 
@@ -130,9 +131,7 @@ public final class PartitionLog {
     this.verifying = segments.active().verification() != null;
     this.lastCheckedEndOffset = offsets.logEndOffset;
     producers.onHighWatermark(offsets.highWatermark);
-    this.view =
-        new LogView(
-            offsets, segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
+    this.view = newView();
   }
 
   public TopicPartition topicPartition() {
@@ -216,6 +215,20 @@ public final class PartitionLog {
     ownerCheck.run();
     config = newConfig;
     rollAge.recompute(config);
+    if (!config.tiering().enabled() && offsets.logStartOffset < segments.first().baseOffset()) {
+      commitIfStaged();
+      startAtFirstSegment();
+      publish();
+    }
+  }
+
+  /** Sets the log's part in tiered storage, or null if it has none. */
+  public void setRemote(@Nullable RemoteLog newRemote) {
+    if (newRemote != remote) {
+      commitIfStaged();
+      remote = newRemote;
+      publish();
+    }
   }
 
   /**
@@ -272,7 +285,8 @@ public final class PartitionLog {
     // Queued appends need not be written first, because they do not affect the checkpointed
     // offsets.
     ownerCheck.run();
-    boolean impliedByFirstSegment = offsets.logStartOffset <= segments.first().baseOffset();
+    boolean impliedByFirstSegment =
+        !config.tiering().enabled() && offsets.logStartOffset <= segments.first().baseOffset();
     return new LogCheckpointOffsets(
         topicPartition,
         recoveryPoint(),
@@ -606,28 +620,27 @@ public final class PartitionLog {
    */
   public int applyRetention(long nowMs) {
     prepareForChange();
-    int count =
-        LogRetentionPolicy.deletableCount(
-            segments.array(),
-            config,
-            offsets.logStartOffset,
-            offsets.highWatermark,
-            offsets.logEndOffset,
-            nowMs);
+    LogRetentionPolicy policy = new LogRetentionPolicy(view, config, nowMs);
+    int count = policy.deletableCount();
     if (count > 0) {
-      logDeletion(
-          count,
-          LogRetentionPolicy.deletionReason(
-              segments.array(), count, config, offsets.logStartOffset, nowMs));
+      logDeletion(count, policy.reason(count));
     }
-    if (count == segments.count()) {
-      // The log must always have a segment, so it rolls before the active one is deleted. Delete
-      // the closed segments first, because the roll needs disk space.
-      deleteOldest(count - 1, nowMs);
+    long endOffset =
+        count == 0 ? 0 : segments.endOffsetOf(segments.array()[count - 1], offsets.logEndOffset);
+    if (!policy.isUploaded(endOffset)
+        && endOffset > offsets.logStartOffset
+        && config.tiering().enabled()) {
+      // Uploads are disabled. The log cannot have a gap, so its remote part expires too.
+      offsets.logStartOffset = endOffset;
+    }
+    boolean rolls = count == segments.count() || policy.mustRollToUpload(count);
+    // The log must always have a segment, so it rolls before the active one is deleted. Delete
+    // the closed segments first, because the roll needs disk space.
+    int closedCount = Math.min(count, segments.count() - 1);
+    deleteOldest(closedCount, nowMs);
+    if (rolls) {
       roll(nowMs);
-      deleteOldest(segments.count() - 1, nowMs);
-    } else {
-      deleteOldest(count, nowMs);
+      deleteOldest(Math.min(count - closedCount, segments.count() - 1), nowMs);
     }
     warnIfRetentionIsBlocked(nowMs);
     return count;
@@ -750,11 +763,19 @@ public final class PartitionLog {
 
   private void onSegmentsRepaired() {
     repairPending = true;
-    offsets.logStartOffset = Math.max(offsets.logStartOffset, segments.first().baseOffset());
-    offsets.highWatermark = offsets.clamp(offsets.highWatermark);
+    startAtFirstSegment();
     offsets.lastAppendOffset = -1;
-    epochs.truncateFromStart(offsets.logStartOffset);
     publish();
+  }
+
+  /** Raises the offsets after the first segments have gone, except a tiered log's start offset. */
+  private void startAtFirstSegment() {
+    long baseOffset = segments.first().baseOffset();
+    if (!config.tiering().enabled()) {
+      offsets.logStartOffset = Math.max(offsets.logStartOffset, baseOffset);
+    }
+    offsets.highWatermark = offsets.clamp(Math.max(offsets.highWatermark, baseOffset));
+    epochs.truncateFromStart(offsets.logStartOffset);
   }
 
   /** Returns the last record of each active producer, which compaction must preserve. */
@@ -826,8 +847,7 @@ public final class PartitionLog {
     }
     List<LogSegment> removed = segments.removeOldest(count);
     flusher.onDirectoryChanged();
-    offsets.logStartOffset = Math.max(offsets.logStartOffset, segments.first().baseOffset());
-    epochs.truncateFromStart(offsets.logStartOffset);
+    startAtFirstSegment();
     publish();
     LogSegments.markDeleted(removed);
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
@@ -854,7 +874,8 @@ public final class PartitionLog {
     }
     repair();
     if (offset < segments.first().baseOffset()) {
-      truncateFullyAndStartAt(offset, nowMs);
+      // A tiered log keeps its start offset, and gets the state at its local start from the store.
+      truncateFullyAndStartAt(Math.min(offset, offsets.logStartOffset), nowMs);
       return;
     }
     // Open the segment's files before modifying the log, so that a temporary failure to open them
@@ -929,6 +950,50 @@ public final class PartitionLog {
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
     epochs.writeIfDirty();
     ProducerStateSnapshotFile.deleteAbove(directory, -1);
+  }
+
+  /**
+   * Deletes all records and restarts the log after records that are only in tiered storage. The new
+   * segment is created last. A crash before that leaves an empty log at {@code logStartOffset}, and
+   * never one that lacks the leader epochs or the open transactions.
+   */
+  public void restartAfter(LogPrefix prefix, long logStartOffset, long nowMs) {
+    long offset = prefix.endOffset();
+    truncateFullyAndStartAt(logStartOffset, nowMs);
+    if (offset <= logStartOffset) {
+      return;
+    }
+    ProducerStateManager restored =
+        ProducerStateSnapshotFile.install(directory, offset, prefix.producerSnapshot());
+    List<LogSegment> removed;
+    try {
+      epochs.restore(prefix.epochs());
+      epochs.truncateFromEnd(offset);
+      epochs.truncateFromStart(logStartOffset);
+      epochs.writeIfDirty();
+      removed = segments.replaceAll(offset, config, nowMs);
+    } catch (StorageException e) {
+      epochs.clear();
+      throw e;
+    }
+    flusher.onDirectoryChanged();
+    offsets.resetEndTo(offset);
+    offsets.highWatermark = offset;
+    producers.replaceWith(restored);
+    producers.onHighWatermark(offset);
+    publish();
+    segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
+  }
+
+  /**
+   * Writes the producer snapshot at a segment's base offset anew, because it is missing or damaged.
+   */
+  public void rebuildSnapshot(long offset) {
+    prepareForChange();
+    ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());
+    new ProducerStateRebuilder(directory, segments.array())
+        .rebuild(replayed, offsets.logStartOffset, offset);
+    flusher.onSnapshot(ProducerStateSnapshotFile.write(directory, offset, replayed, false));
   }
 
   /**
@@ -1051,8 +1116,16 @@ public final class PartitionLog {
   private void publish() {
     producerBudget.count();
     notifyChangeListener();
-    view =
-        new LogView(
-            offsets, segments, producers.firstUnstableOffset(), epochs.entries(), this::latestView);
+    view = newView();
+  }
+
+  private LogView newView() {
+    return new LogView(
+        offsets,
+        segments,
+        producers.firstUnstableOffset(),
+        epochs.entries(),
+        remote,
+        this::latestView);
   }
 }

@@ -212,17 +212,21 @@ public final class PartitionLogRecovery {
       end = resetToLogStartOffset();
     }
     LogSegment[] all = segments.toArray(new LogSegment[0]);
-    long logStart = Math.max(checkpoints.logStartOffset, segments.get(0).baseOffset());
+    long localStart = Math.max(checkpoints.logStartOffset, segments.get(0).baseOffset());
+    long logStart = config.tiering().enabled() ? checkpoints.logStartOffset : localStart;
     epochs.truncateFromEnd(end);
-    if (!resumedFromMark && !scannedFromStart && epochs.verify(segments, logStart, end)) {
+    if (!resumedFromMark && !scannedFromStart && epochs.verify(segments, localStart, end)) {
       writeEpochs();
     }
     epochs.truncateFromStart(logStart);
     ProducerStateSnapshotFile.deleteStray(directory, segments, end);
-    ProducerStateManager producers = producers(all, logStart, end);
+    ProducerStateManager producers = producers(all, localStart, end);
     long recoveryPoint =
         checkpoints.hadCleanShutdown ? end : Math.max(0, Math.min(checkpoints.recoveryPoint, end));
-    long highWatermark = checkpoints.highWatermark < 0 ? logStart : checkpoints.highWatermark;
+    long highWatermark =
+        checkpoints.highWatermark < 0 || logStart < localStart
+            ? Math.max(localStart, checkpoints.highWatermark)
+            : checkpoints.highWatermark;
     // Close the files, because a broker may have more segments than file descriptors.
     segments.forEach(LogSegment::closeFiles);
     return new LoadedLog(

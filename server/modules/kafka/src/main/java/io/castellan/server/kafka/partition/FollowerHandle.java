@@ -68,7 +68,12 @@ public final class FollowerHandle {
 
   /** Starts replicating the partition from its leader, or resumes after a backoff. */
   public void resume(Consumer<NextReplicaFetcherStep> callback) {
-    run(task(FollowerPartitionReplicator::nextAction, callback));
+    if (partition.config().tiering().enabled()) {
+      // The next step may restart the log.
+      runTruncation(FollowerPartitionReplicator::nextAction, callback);
+    } else {
+      run(task(FollowerPartitionReplicator::nextAction, callback));
+    }
   }
 
   /**
@@ -118,10 +123,14 @@ public final class FollowerHandle {
   }
 
   /** Handles OFFSET_MOVED_TO_TIERED_STORAGE. */
-  public void onMovedToTieredStorage(Consumer<NextReplicaFetcherStep> callback) {
-    partition
-        .executor()
-        .execute(task(FollowerPartitionReplicator::onMovedToTieredStorage, callback));
+  public void onMovedToTieredStorage(
+      long leaderLogStartOffset, Consumer<NextReplicaFetcherStep> callback) {
+    runTruncation(follower -> follower.onMovedToTieredStorage(leaderLogStartOffset), callback);
+  }
+
+  /** Handles the response to {@link FollowerFetchStateMachine.FetchLocalStart}. */
+  public void onLocalStart(long offset, int epoch, Consumer<NextReplicaFetcherStep> callback) {
+    runTruncation(follower -> follower.onLocalStart(offset, epoch), callback);
   }
 
   private void run(Runnable task) {

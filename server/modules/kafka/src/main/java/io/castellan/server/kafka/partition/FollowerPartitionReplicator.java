@@ -3,13 +3,17 @@ package io.castellan.server.kafka.partition;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogPrefix;
 import io.castellan.server.kafka.log.PartitionLog;
+import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
 import io.castellan.server.kafka.replication.core.FollowerLogOffsetsProvider;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
 import io.netty.buffer.ByteBuf;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,12 +31,19 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   private final FollowerFetchStateMachine stateMachine;
   private final PartitionReplicationStats stats;
   private final ReplicaFetcherService fetchers;
+  private final boolean hasTieredStorage;
 
   /**
    * Whether the log was truncated and the checkpoint files may still hold offsets from before the
    * truncation.
    */
   private boolean checkpointsStale;
+
+  /** The download for a restart after a remote segment, while the fetcher backs off. */
+  private @Nullable CompletableFuture<LogPrefix> prefix;
+
+  /** The leader's log start offset when it said that the next records are remote. */
+  private long remoteStartOffset;
 
   private volatile long leaderHighWatermark;
   private volatile boolean stopped;
@@ -45,6 +56,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     this.leaderEpoch = partitionState.leaderEpoch();
     this.stats = context.stats();
     this.fetchers = context.fetchers();
+    this.hasTieredStorage = context.remoteLogs() != null;
     this.stateMachine = new FollowerFetchStateMachine(fetchers.truncateOnFetch(), this);
   }
 
@@ -129,6 +141,10 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
             restart.offset());
         checkpointsStale = true;
         log().truncateFullyAndStartAt(restart.offset(), nowMs());
+      } else if (step instanceof FollowerFetchStateMachine.RestartAfter after) {
+        if (!restartAfter(after)) {
+          return BACK_OFF;
+        }
       } else {
         log().flushIfPromised();
         return new NextReplicaFetcherStep.SendRequest(step, logStartOffset());
@@ -230,17 +246,61 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         : BACK_OFF;
   }
 
-  /**
-   * Gives up the replica. To continue at the leader's first local segment, it would need the leader
-   * epochs and producer state from remote storage (KIP-405).
-   */
-  NextReplicaFetcherStep onMovedToTieredStorage() {
+  NextReplicaFetcherStep onMovedToTieredStorage(long leaderLogStartOffset) {
+    RemoteLog remote = log().view().remote();
+    if (remote != null) {
+      remoteStartOffset = Math.max(0, leaderLogStartOffset);
+      stateMachine.onMovedToTieredStorage(
+          remote.skipsUploaded() && logEndOffset() == logStartOffset());
+      return nextAction();
+    }
+    if (hasTieredStorage) {
+      return BACK_OFF; // The topic's new config has not arrived yet.
+    }
+    // To continue, the replica would need the leader epochs and producer state from the store.
     partition.refuse(
         "broker "
             + leader
-            + " has moved the next records to tiered storage, which Castellan does not support."
-            + " Keep the topic's replicas on Apache Kafka brokers");
+            + " has moved the next records to tiered storage, which is off on this broker. Turn it on, or keep the topic's replicas on brokers that have it");
     return new NextReplicaFetcherStep.Stop();
+  }
+
+  NextReplicaFetcherStep onLocalStart(long offset, int epoch) {
+    return stateMachine.onLocalStart(offset, epoch) ? nextAction() : BACK_OFF;
+  }
+
+  /**
+   * Restarts the log after a remote segment. The download does not hold up the fetcher's other
+   * partitions. If it fails, the follower fetches again, since the leader's offsets may have
+   * changed.
+   *
+   * @return false if the follower must back off first
+   */
+  private boolean restartAfter(FollowerFetchStateMachine.RestartAfter step) {
+    RemoteLog remote = log().view().remote();
+    if (remote == null) {
+      return true;
+    }
+    if (prefix == null) {
+      prefix = remote.prefixThrough(step.offset(), step.epoch());
+    }
+    CompletableFuture<LogPrefix> download = prefix;
+    if (!download.isDone()) {
+      return false;
+    }
+    prefix = null;
+    if (download.isCompletedExceptionally()) {
+      failed = true;
+      return true;
+    }
+    logger.info(
+        "The follower's next records are in tiered storage; restarting its log after them partition={} logEndOffset={} offset={}",
+        partition.topicPartition(),
+        logEndOffset(),
+        download.join().endOffset());
+    checkpointsStale = true;
+    log().restartAfter(download.join(), remoteStartOffset, nowMs());
+    return true;
   }
 
   private PartitionLog log() {

@@ -7,8 +7,7 @@ public sealed interface NextReplicaFetcherStep {
   /**
    * The fetcher must send a request to the leader.
    *
-   * @param step a {@link FollowerFetchStateMachine.Fetch} or {@link
-   *     FollowerFetchStateMachine.FetchEpochEndOffset}
+   * @param step a {@link FollowerFetchStateMachine.Fetch}, or a step that looks up an offset
    * @param logStartOffset the follower's log start offset
    */
   record SendRequest(FollowerFetchStateMachine.Step step, long logStartOffset)

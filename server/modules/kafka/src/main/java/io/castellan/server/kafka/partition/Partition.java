@@ -4,11 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.config.TopicTiering;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogAppendResult;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
+import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.lane.Lane;
@@ -87,6 +89,9 @@ public final class Partition {
   private boolean highWatermarkUpdatePending;
 
   private volatile @Nullable LogDirMove move;
+
+  /** The replica's work in tiered storage, or null if its topic has never been tiered. */
+  private @Nullable RemoteLog remote;
 
   /** Whether {@link #config} is the topic's config rather than the broker defaults. */
   private boolean configured;
@@ -198,6 +203,7 @@ public final class Partition {
       newLog.becomeLeader(role.leaderEpoch());
     }
     newLog.updateConfig(config);
+    newLog.setRemote(previous.view().remote());
     newLog.updateHighWatermark(previous.highWatermark());
     diskSpace = logManager.diskSpace(directory);
     logDirectory = directory.path();
@@ -496,10 +502,44 @@ public final class Partition {
    */
   void onConfig(TopicConfig newConfig) {
     lane().assertOwner();
+    TopicTiering tiering = newConfig.tiering();
+    if (configured
+        && config.tiering().enabled()
+        && !tiering.enabled()
+        && !tiering.deleteOnDisable()) {
+      logger()
+          .log(
+              log,
+              Level.WARN,
+              "Ignoring a topic config that ends tiered storage without remote.log.delete.on.disable=true, because the remote records would be lost",
+              topicPartition,
+              "");
+      return;
+    }
+    if (tiering.enabled() || config.tiering().enabled()) {
+      // The log's view changes, which writes the buffered appends.
+      commitAppends();
+    }
     partitionLog.updateConfig(newConfig);
     config = newConfig;
     configured = true;
+    RemoteLogService remoteLogs = context.remoteLogs();
+    Uuid topicId = topicId();
+    if (remote == null
+        && remoteLogs != null
+        && topicId != null
+        && (tiering.enabled() || tiering.deleteOnDisable())) {
+      remote = remoteLogs.open(handle, topicId);
+    }
+    partitionLog.setRemote(tiering.enabled() ? remote : null);
     scheduleHighWatermarkUpdate();
+  }
+
+  /** Ends the replica's work in tiered storage, because its log is being deleted or set aside. */
+  void closeRemote(boolean topicDeleted) {
+    if (remote != null) {
+      remote.close(topicDeleted);
+    }
   }
 
   /**

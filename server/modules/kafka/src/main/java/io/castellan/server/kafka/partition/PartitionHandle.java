@@ -9,12 +9,14 @@ import io.castellan.server.config.TopicConfig;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.CompressionPolicy;
 import io.castellan.server.kafka.log.LogView;
+import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.lane.Lane;
 import io.netty.buffer.ByteBuf;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -295,6 +297,29 @@ public final class PartitionHandle implements FetchablePartition {
   /** Queues an fsync of the log, if this replica leads. */
   public void flush() {
     partition.executor().executeOnLaneThread(partition::onFlush);
+  }
+
+  /**
+   * Runs a task on the log, on its lane, if this replica still leads in the given epoch.
+   *
+   * @return a future for whether the task ran to its end
+   */
+  public CompletableFuture<Boolean> runAsLeader(int leaderEpoch, Consumer<PartitionLog> task) {
+    CompletableFuture<Boolean> ran = new CompletableFuture<>();
+    partition
+        .executor()
+        .executeOnLaneThread(
+            () -> {
+              if (role().isLeader() && role().leaderEpoch() == leaderEpoch) {
+                partition.runMaintenance(
+                    log -> {
+                      task.accept(log);
+                      ran.complete(true);
+                    });
+              }
+              ran.complete(false);
+            });
+    return ran;
   }
 
   /** Applies a new topic config. */

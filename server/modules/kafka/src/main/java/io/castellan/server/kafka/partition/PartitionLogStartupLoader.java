@@ -50,7 +50,7 @@ final class PartitionLogStartupLoader {
 
   private final LogDirectories directories;
   private final LaneAssigner laneAssigner;
-  private final TopicConfig config;
+  private final Function<String, TopicConfig> config;
   private final Clock clock;
   private final ConcurrentLinkedQueue<LoadedLog> loaded = new ConcurrentLinkedQueue<>();
   private final Map<TopicPartition, StorageException> corruptLogs = new ConcurrentHashMap<>();
@@ -61,10 +61,13 @@ final class PartitionLogStartupLoader {
   /**
    * Creates a loader that opens the partition logs at startup.
    *
-   * @param config the log config to use until the topic configs are known
+   * @param config returns the log config to use until a topic's config is known
    */
   PartitionLogStartupLoader(
-      LogDirectories directories, LaneAssigner laneAssigner, TopicConfig config, Clock clock) {
+      LogDirectories directories,
+      LaneAssigner laneAssigner,
+      Function<String, TopicConfig> config,
+      Clock clock) {
     this.directories = directories;
     this.laneAssigner = laneAssigner;
     this.config = config;
@@ -212,7 +215,7 @@ final class PartitionLogStartupLoader {
                 owner,
                 directory.openLog(
                     partition,
-                    config,
+                    config.apply(partition.topic()),
                     owner.deletions(),
                     owner.lane()::assertOwner,
                     PartitionLogStartupLoader::onSegment,

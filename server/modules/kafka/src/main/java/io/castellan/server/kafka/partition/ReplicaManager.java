@@ -51,6 +51,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    * @param recoveryThreadsPerDirectory {@code num.recovery.threads.per.data.dir}
    * @param defaults the log config to use until a topic's config is known
    * @param topicConfig builds a log config from a topic's name and overrides; must not throw
+   * @param overridesAtStartup returns the overrides with which a topic's logs are opened
    * @param refusalAtStartup returns why a topic's logs must not be opened, or null
    * @param refusal returns why a topic with the given overrides must not be served, or null
    */
@@ -59,6 +60,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
       int recoveryThreadsPerDirectory,
       TopicConfig defaults,
       BiFunction<String, Map<String, String>, TopicConfig> topicConfig,
+      Function<String, Map<String, String>> overridesAtStartup,
       Function<String, @Nullable String> refusalAtStartup,
       BiFunction<String, Map<String, String>, @Nullable String> refusal) {
     /** Creates a config that refuses no topic. */
@@ -72,8 +74,14 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
           recoveryThreadsPerDirectory,
           defaults,
           topicConfig,
+          topic -> Map.of(),
           topic -> null,
           (topic, overrides) -> null);
+    }
+
+    TopicConfig configAtStartup(String topic) {
+      Map<String, String> overrides = overridesAtStartup.apply(topic);
+      return overrides.isEmpty() ? defaults : topicConfig.apply(topic, overrides);
     }
   }
 
@@ -155,7 +163,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         new PartitionLogStartupLoader(
             directories,
             partition -> logManager.placement(partition).owner(),
-            managerConfig.defaults(),
+            managerConfig::configAtStartup,
             clock);
     loader.run(managerConfig.recoveryThreadsPerDirectory(), managerConfig.refusalAtStartup());
     loader
@@ -573,6 +581,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
 
   private Path setAside(StorageLane owner, StorageLane.HostedPartition hosted) {
     Partition partition = hosted.partition();
+    partition.closeRemote(false);
     partition.topicIdState().cancelPendingWrite();
     Path strayDirectory = hosted.directory().renameToStray(partition.log());
     listener.onDeleted(partition.topicPartition());
@@ -620,6 +629,7 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
         registry.remove(topicPartition);
         partition.onStop();
         if (delete) {
+          partition.closeRemote(leaderEpoch == TOPIC_DELETED_EPOCH);
           listener.onDeleted(topicPartition);
           // Cancel the partition.metadata write before a recreated topic can reuse the directory
           // name.

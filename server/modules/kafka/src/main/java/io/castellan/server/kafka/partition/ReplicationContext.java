@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The replication config and services shared by all partitions of a broker. All components are
@@ -11,10 +12,22 @@ import io.castellan.server.kafka.replication.core.IsrEligibilityChecker;
  * @param isrChangeSubmitter persists ISR changes
  * @param fetchers fetch from leaders for follower partitions
  * @param stats the replication metrics
+ * @param remoteLogs null if the broker has no tiered storage
  */
 public record ReplicationContext(
     long maxLagMs,
     IsrEligibilityChecker isrEligibility,
     IsrChangeSubmitter isrChangeSubmitter,
     ReplicaFetcherService fetchers,
-    PartitionReplicationStats stats) {}
+    PartitionReplicationStats stats,
+    @Nullable RemoteLogService remoteLogs) {
+  /** Creates the context of a broker without tiered storage. */
+  public ReplicationContext(
+      long maxLagMs,
+      IsrEligibilityChecker isrEligibility,
+      IsrChangeSubmitter isrChangeSubmitter,
+      ReplicaFetcherService fetchers,
+      PartitionReplicationStats stats) {
+    this(maxLagMs, isrEligibility, isrChangeSubmitter, fetchers, stats, null);
+  }
+}

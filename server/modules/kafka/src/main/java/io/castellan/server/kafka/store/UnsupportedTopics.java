@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.store;
 
+import io.castellan.server.config.TopicTiering;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.List;
@@ -14,12 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Knows the topics whose logs this broker must not touch: those that Apache Kafka keeps in tiered
- * storage (KIP-405), and those whose config cannot be read. Thread-safe.
+ * Knows the topics whose logs this broker must not touch: those whose config cannot be read and, on
+ * a broker without tiered storage (KIP-405), those that are tiered. Thread-safe.
  *
  * <p>The log of a tiered topic starts before its first local segment. Opening it as a local log
- * would raise the log start offset and drop leader epochs, and Apache Kafka then deletes the remote
- * segments that these described.
+ * would raise the log start offset and drop leader epochs, and the next leader would delete the
+ * remote segments that these described.
  *
  * <p>{@code remote.storage.enable=true} alone does not prove that a topic is tiered, because
  * earlier releases, and Apache Kafka before 3.6, stored the key and ignored it. A topic that has it
@@ -28,15 +29,10 @@ import org.slf4j.LoggerFactory;
 public final class UnsupportedTopics {
   private static final Logger log = LoggerFactory.getLogger(UnsupportedTopics.class);
 
-  /** The topic config that turns tiered storage on. */
-  public static final String TIERED_KEY = "remote.storage.enable";
+  /** A broker creates this topic before it uploads the first segment. */
+  public static final String METADATA_TOPIC = "__remote_log_metadata";
 
-  /** Apache Kafka creates this topic before it uploads the first segment. */
-  private static final String METADATA_TOPIC = "__remote_log_metadata";
-
-  private static final String TIERED =
-      "the topic uses tiered storage (remote.storage.enable=true), which Castellan does not"
-          + " support. Keep its replicas on Apache Kafka brokers";
+  private final @Nullable String tieringOff;
 
   private final Set<String> enabledAtStartup = ConcurrentHashMap.newKeySet();
   private final Set<String> neverTiered = ConcurrentHashMap.newKeySet();
@@ -44,9 +40,14 @@ public final class UnsupportedTopics {
   /** The reason for each topic whose config could not be read at startup. */
   private final Map<String, String> unreadable = new ConcurrentHashMap<>();
 
+  /** Creates the list of a broker, given why it has no tiered storage, or null if it has. */
+  public UnsupportedTopics(@Nullable String tieringOff) {
+    this.tieringOff = tieringOff;
+  }
+
   /** Returns whether a topic's config overrides turn tiered storage on. */
   public static boolean enablesTiering(Map<String, String> config) {
-    return Boolean.parseBoolean(config.getOrDefault(TIERED_KEY, "").trim());
+    return Boolean.parseBoolean(config.getOrDefault(TopicTiering.KEY, "").trim());
   }
 
   /**
@@ -62,7 +63,7 @@ public final class UnsupportedTopics {
         .readTopicConfigs(this::onRead, this::onUnreadable)
         .thenAccept(
             topics -> {
-              if (!topics.contains(METADATA_TOPIC)) {
+              if (tieringOff != null && !topics.contains(METADATA_TOPIC)) {
                 enabledAtStartup.stream().filter(hasTraces.negate()).forEach(this::serveAsLocal);
               }
             });
@@ -88,13 +89,20 @@ public final class UnsupportedTopics {
     log.warn(
         "A topic sets {}=true, but the cluster shows no sign of tiered storage, so all its records"
             + " stay on local disks. Remove the key from the topic's config topic={}",
-        TIERED_KEY,
+        TopicTiering.KEY,
         topic);
   }
 
   /** Returns why a topic's logs must not be opened at startup, or null if they may be. */
   public @Nullable String refusalAtStartup(String topic) {
-    return refusal(topic, enabledAtStartup.contains(topic) ? Map.of(TIERED_KEY, "true") : Map.of());
+    return refusal(topic, configAtStartup(topic));
+  }
+
+  /** Returns the overrides that decide how a topic's logs are opened at startup. */
+  public Map<String, String> configAtStartup(String topic) {
+    return enabledAtStartup.contains(topic)
+        ? Map.of(TopicTiering.KEY, "true", "cleanup.policy", "delete")
+        : Map.of();
   }
 
   /**
@@ -104,14 +112,18 @@ public final class UnsupportedTopics {
    */
   public @Nullable String refusal(String topic, Map<String, String> config) {
     if (isTiered(topic, config)) {
-      return TIERED;
+      return "the topic uses tiered storage (remote.storage.enable=true), but this broker does not: "
+          + tieringOff
+          + ". Turn it on, or keep the topic's replicas on brokers that have it";
     }
     return config.isEmpty() ? unreadable.get(topic) : null;
   }
 
-  /** Returns whether a topic with these overrides may have segments in remote storage. */
+  /**
+   * Returns whether a topic with these overrides may have remote segments that are out of reach.
+   */
   public boolean isTiered(String topic, Map<String, String> config) {
-    return enablesTiering(config) && !neverTiered.contains(topic);
+    return tieringOff != null && enablesTiering(config) && !neverTiered.contains(topic);
   }
 
   /**

@@ -72,7 +72,7 @@ public final class KafkaHandlerTestHarness implements AutoCloseable {
     brokerFixture = fixture;
     KafkaApis apis = new KafkaApis(table, fixture.config(), fixture.lifecycle());
     apis.serveMetadata();
-    apis.serveAdmin(listeners -> {}, new UnsupportedTopics());
+    apis.serveAdmin(listeners -> {}, new UnsupportedTopics(null));
     fixture
         .lifecycle()
         .serveControlPlane(table, fixture.stateChangeApplier(), new HostedPartitionRegistry());

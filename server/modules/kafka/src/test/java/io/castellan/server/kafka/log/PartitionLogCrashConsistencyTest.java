@@ -489,7 +489,7 @@ class PartitionLogCrashConsistencyTest {
       if (slice == null) {
         return found;
       }
-      List<AbortedTxn> aborted = log.view().abortedTxns(fetchOffset, slice);
+      List<AbortedTxn> aborted = slice.abortedTxns(fetchOffset);
       Records records =
           new Records().wrap(Unpooled.wrappedBuffer(PartitionLogFixture.bytes(slice)));
       try (RecordReader reader = new RecordReader(RecordReader.Depth.WHOLE, 1 << 20)) {

@@ -93,7 +93,7 @@ class PartitionLogPowerLossTest {
           LogView view = after.log.view();
           LogSegmentSlice slice = view.read(0, 1 << 20, FetchIsolation.TXN_COMMITTED, true).slice();
           assertNotNull(slice);
-          assertEquals(1, view.abortedTxns(0, slice).size(), "crash point " + crashPoint);
+          assertEquals(1, slice.abortedTxns(0).size(), "crash point " + crashPoint);
           slice.release();
         }
       }

@@ -184,7 +184,7 @@ class PartitionLogRecoveryFuzzTest implements FuzzTarget {
               slice != null && firstOffset(slice) <= offset, "fetch skipped offset " + offset);
         }
         if (slice != null) {
-          view.abortedTxns(offset, slice);
+          slice.abortedTxns(offset);
           slice.release();
         }
         view.endOffsetForEpoch(view.leaderEpochForOffset(offset));

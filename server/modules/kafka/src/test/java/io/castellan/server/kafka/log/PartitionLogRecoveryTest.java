@@ -478,7 +478,7 @@ class PartitionLogRecoveryTest {
       LogSegmentSlice slice =
           test.log.view().read(at, 1, FetchIsolation.TXN_COMMITTED, true).slice();
       assertNotNull(slice);
-      for (AbortedTxn txn : test.log.view().abortedTxns(at, slice)) {
+      for (AbortedTxn txn : slice.abortedTxns(at)) {
         if (!found.contains(txn)) {
           found.add(txn);
         }

@@ -131,7 +131,8 @@ class FollowerPartitionTest {
       runStep(follower::resume);
 
       assertInstanceOf(
-          NextReplicaFetcherStep.Stop.class, runStep(follower::onMovedToTieredStorage));
+          NextReplicaFetcherStep.Stop.class,
+          runStep(callback -> follower.onMovedToTieredStorage(0, callback)));
 
       ReplicaManagerFixture.await(() -> broker.leaderAndIsrRequests.get() > 0);
       ReplicaManagerFixture.await(broker.replicaManager.stopReplica(ORDERS, 1, false));

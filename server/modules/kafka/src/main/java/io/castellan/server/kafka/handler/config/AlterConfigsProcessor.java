@@ -17,6 +17,7 @@ import io.castellan.server.config.dynamic.DynamicListenerConfig;
 import io.castellan.server.config.dynamic.ReplicationThrottleConfigKeys;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.admin.TieringValidator;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -161,7 +162,8 @@ final class AlterConfigsProcessor {
           (before, after) -> {
             TopicConfigValidator.validateAltered(
                 name, after, layers().effective(), config.kraft() != null);
-            TopicConfigValidator.validateTiering(before, after, unsupported.isTiered(name, before));
+            TieringValidator.validate(
+                before, after, layers().effective(), unsupported.isTiered(name, before));
           },
           StorageFormat.PLAIN);
     }

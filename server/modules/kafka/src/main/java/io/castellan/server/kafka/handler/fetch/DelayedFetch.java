@@ -3,6 +3,7 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.handler.LocalPartitionLookup;
+import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
@@ -35,6 +36,10 @@ final class DelayedFetch {
   private final int minBytes;
   private final FetchParams params;
   private long deadlineNanos;
+
+  /** Whether a read from tiered storage can no longer change the deadline. */
+  private boolean isDeadlineFinal;
+
   private @Nullable DelayedFetchTrigger trigger;
   private @Nullable ScheduledFuture<?> timer;
   private final Runnable onClosed = this::cancel;
@@ -110,7 +115,15 @@ final class DelayedFetch {
   }
 
   private boolean canComplete(FetchRequestLogReader attempt) {
-    return attempt.mustRespond() || attempt.hasEnoughBytes() || remainingNanos() <= 0;
+    LogReadResult.Pending downloads = attempt.pendingDownloads();
+    if (downloads != null && !isDeadlineFinal) {
+      // As in Apache Kafka, remote.fetch.max.wait.ms replaces the client's wait.
+      isDeadlineFinal = true;
+      deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(downloads.maxWaitMs());
+    }
+    return attempt.mustRespond()
+        || (downloads == null && attempt.hasEnoughBytes())
+        || remainingNanos() <= 0;
   }
 
   private static long maxBytesInQuotaWindow(RequestContext context) {
@@ -208,6 +221,10 @@ final class DelayedFetch {
       newTrigger.start();
     }
     context.closeHooks().addInputClosedHook(onInputClosed);
+    LogReadResult.Pending downloads = attempt.pendingDownloads();
+    if (downloads != null) {
+      var unused = downloads.retry().thenRun(newTrigger::wake);
+    }
   }
 
   /**
@@ -215,6 +232,7 @@ final class DelayedFetch {
    * connection and may be gone.
    */
   private void expire() {
+    isDeadlineFinal = true;
     deadlineNanos = System.nanoTime();
     if (trigger != null) {
       trigger.wake();

@@ -22,6 +22,7 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.storage.StorageException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +56,11 @@ final class FetchRequestLogReader {
   private final List<FollowerProgressReporter.CaughtUpPartition> caughtUp = new ArrayList<>();
   private final List<PartitionFetchResult> results;
   private final BlockingFetchPartitionReads deferredReads = new BlockingFetchPartitionReads();
+
+  /** The downloads that the partitions in tiered storage wait for. */
+  private final List<LogReadResult.Pending> downloads = new ArrayList<>();
+
+  private boolean readLocalData;
   private int remainingBytes;
   private long bytes;
   private final int minBytes;
@@ -175,7 +181,7 @@ final class FetchRequestLogReader {
       caughtUp.add(
           new FollowerProgressReporter.CaughtUpPartition(
               target, partition, role.leaderEpoch(), view, watch));
-    } else {
+    } else if (!view.isRemote(requested.fetchOffset())) {
       watches.add(watch);
     }
     PartitionFetchResult result = readOrDefer(topic, target, partition, view);
@@ -255,14 +261,26 @@ final class FetchRequestLogReader {
     // partition with data.
     boolean wholeFirstBatch = context.version() < 3 ? maxBytes > 0 : bytes == 0;
     LogSegmentSlice slice = null;
+    boolean isRemote = view.isRemote(requested.fetchOffset());
+    // Only followers are sent to the store. A debugging consumer reads it like any other.
+    FetchIsolation level =
+        isRemote && replica == null && isolation == FetchIsolation.LOG_END
+            ? FetchIsolation.HIGH_WATERMARK
+            : isolation;
     try {
       LogReadResult read =
-          view.read(requested.fetchOffset(), maxBytes, isolation, wholeFirstBatch, mayBlock);
+          view.read(requested.fetchOffset(), maxBytes, level, wholeFirstBatch, mayBlock);
       if (read == null) {
         return null;
       }
+      if (read.error() == ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
+        return PartitionFetchResult.moved(topic, target, view);
+      }
       if (read.error() != ErrorCode.NONE) {
         return PartitionFetchResult.failed(topic, target, read.error());
+      }
+      if (read.pending() != null) {
+        downloads.add(read.pending());
       }
       slice = read.slice();
       if (slice != null && !mayBlock && !slice.isLikelyCached()) {
@@ -270,9 +288,10 @@ final class FetchRequestLogReader {
       }
       List<AbortedTxn> aborted = null;
       if (isolation == FetchIsolation.TXN_COMMITTED) {
-        aborted = slice == null ? List.of() : view.abortedTxns(requested.fetchOffset(), slice);
+        aborted = slice == null ? List.of() : slice.abortedTxns(requested.fetchOffset());
       }
       if (slice != null) {
+        readLocalData |= !isRemote;
         bytes += slice.sizeInBytes();
         readRecentData = readRecentData || slice.isRecentlyWritten();
         inOlderSegment |= slice.hasLaterSegment(isolation);
@@ -366,6 +385,22 @@ final class FetchRequestLogReader {
    */
   boolean hasEnoughBytes() {
     return missingBytes() <= 0 || inOlderSegment;
+  }
+
+  /**
+   * Returns what the fetch should wait for in tiered storage, or null. It waits for all its remote
+   * partitions, but never keeps local records waiting. The next fetch finds what was downloaded.
+   */
+  LogReadResult.@Nullable Pending pendingDownloads() {
+    if (downloads.isEmpty()
+        || (readLocalData && hasEnoughBytes())
+        || (bytes > 0 && remainingBytes == 0)) {
+      return null;
+    }
+    return new LogReadResult.Pending(
+        CompletableFuture.allOf(
+            downloads.stream().map(LogReadResult.Pending::retry).toArray(CompletableFuture[]::new)),
+        downloads.get(0).maxWaitMs());
   }
 
   /** Returns how many more bytes must be appended to reach the fetch's minBytes. */

@@ -26,6 +26,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -35,20 +38,12 @@ import org.slf4j.LoggerFactory;
  * <p>Versions 0 to 11. A timestamp yields the first record at or after it. Negative values select
  * the latest offset (-1: the high watermark, or the last stable offset for read_committed), the
  * earliest offset (-2), the record with the largest timestamp (-3, version 7), the earliest local
- * offset (-4, version 8), or a tiered storage offset (-5, version 9; -6, version 11). Castellan has
- * no tiered storage, so the last two return no offset. Version 0 returns a list of segment base
- * offsets instead.
+ * offset (-4, version 8), or a tiered storage offset (-5, version 9; -6, version 11). Version 0
+ * returns a list of segment base offsets instead.
  */
 public final class ListOffsetsHandler
     implements KafkaApiHandler<ListOffsets.Request, ListOffsets.Response> {
   private static final Logger log = LoggerFactory.getLogger(ListOffsetsHandler.class);
-
-  private static final long LATEST = -1;
-  private static final long EARLIEST = -2;
-  private static final long MAX_TIMESTAMP = -3;
-  private static final long EARLIEST_LOCAL = -4;
-  private static final long LATEST_TIERED = -5;
-  private static final long EARLIEST_PENDING_UPLOAD = -6;
 
   private static final int CONSUMER_REPLICA_ID = -1;
 
@@ -78,20 +73,21 @@ public final class ListOffsetsHandler
       RequestContext context,
       ListOffsets.Request request,
       KafkaRequestResponder<ListOffsets.Response> responder) {
-    Map<Executor, List<Runnable>> diskLookups = new HashMap<>();
+    Map<Executor, List<Supplier<CompletableFuture<?>>>> diskLookups = new HashMap<>();
     ListOffsets.Response response = find(context, request, diskLookups);
     if (diskLookups.isEmpty()) {
       responder.send(response);
       return;
     }
     var unused =
-        CompletableFuture.allOf(
+        allOf(
                 diskLookups.entrySet().stream()
                     .map(
                         dir ->
-                            CompletableFuture.runAsync(
-                                () -> dir.getValue().forEach(Runnable::run), dir.getKey()))
-                    .toArray(CompletableFuture[]::new))
+                            CompletableFuture.supplyAsync(
+                                    () -> allOf(dir.getValue().stream().map(Supplier::get)),
+                                    dir.getKey())
+                                .thenCompose(lookups -> lookups)))
             .whenComplete(
                 (done, failure) -> {
                   if (failure == null) {
@@ -106,12 +102,8 @@ public final class ListOffsetsHandler
                 });
   }
 
-  /**
-   * Returns whether a lookup reads files. The earliest and latest offsets are in memory, but
-   * timestamp searches and version 0 need the disk.
-   */
-  private static boolean needsDiskAccess(int version, long timestamp) {
-    return version == 0 || timestamp >= 0 || timestamp == MAX_TIMESTAMP;
+  private static CompletableFuture<Void> allOf(Stream<CompletableFuture<?>> futures) {
+    return CompletableFuture.allOf(futures.toArray(CompletableFuture[]::new));
   }
 
   /**
@@ -123,9 +115,8 @@ public final class ListOffsetsHandler
   private ListOffsets.Response find(
       RequestContext context,
       ListOffsets.Request request,
-      Map<Executor, List<Runnable>> diskLookups) {
+      Map<Executor, List<Supplier<CompletableFuture<?>>>> diskLookups) {
     boolean allowsFollower = request.replicaId() == DEBUGGING_REPLICA_ID;
-    FetchIsolation isolation = isolation(request);
     Set<TopicPartition> duplicates = findDuplicates(request);
     List<ListOffsets.Response.TopicResponse> topics = new ArrayList<>(request.topics().size());
     for (ListOffsets.Request.Topic topic : request.topics()) {
@@ -145,24 +136,24 @@ public final class ListOffsetsHandler
           partitionResponses.add(errorResult(requested, ErrorCode.INVALID_REQUEST));
           continue;
         }
-        PartitionHandle onDisk =
-            needsDiskAccess(context.version(), requested.timestamp())
-                ? partitions
-                    .findReadable(topic.name(), requested.partitionIndex(), allowsFollower)
-                    .partition()
-                : null;
-        if (onDisk != null) {
+        LocalPartitionLookup.Result found =
+            partitions.findReadable(topic.name(), requested.partitionIndex(), allowsFollower);
+        PartitionHandle partition = found.partition();
+        if (!OffsetLookup.isSupported(context.version(), requested.timestamp())) {
+          partitionResponses.add(errorResult(requested, ErrorCode.UNSUPPORTED_VERSION));
+        } else if (partition == null) {
+          partitionResponses.add(errorResult(requested, found.error()));
+        } else if (context.version() == 0 || OffsetLookup.isSearch(requested.timestamp())) {
           int index = partitionResponses.size();
           partitionResponses.add(errorResult(requested, ErrorCode.UNKNOWN_SERVER_ERROR));
           diskLookups
-              .computeIfAbsent(onDisk.diskReadExecutor(), executor -> new ArrayList<>())
+              .computeIfAbsent(partition.diskReadExecutor(), executor -> new ArrayList<>())
               .add(
                   () ->
-                      partitionResponses.set(
-                          index,
-                          find(context, topic.name(), requested, isolation, allowsFollower)));
+                      find(context, request, partition, requested)
+                          .thenAccept(result -> partitionResponses.set(index, result)));
         } else {
-          partitionResponses.add(find(context, topic.name(), requested, isolation, allowsFollower));
+          partitionResponses.add(find(context, request, partition, requested).join());
         }
       }
       topics.add(new ListOffsets.Response.TopicResponse(topic.name(), partitionResponses));
@@ -193,102 +184,85 @@ public final class ListOffsetsHandler
         : FetchIsolation.HIGH_WATERMARK;
   }
 
-  private ListOffsets.Response.PartitionResponse find(
+  /** Returns a future that is incomplete only while tiered storage is being searched. */
+  private CompletableFuture<ListOffsets.Response.PartitionResponse> find(
       RequestContext context,
-      String topic,
-      ListOffsets.Request.Partition requested,
-      FetchIsolation isolation,
-      boolean allowsFollower) {
-    if (!supportsTimestamp(context.version(), requested.timestamp())) {
-      return errorResult(requested, ErrorCode.UNSUPPORTED_VERSION);
+      ListOffsets.Request request,
+      PartitionHandle partition,
+      ListOffsets.Request.Partition requested) {
+    PartitionRole role = partition.role();
+    // The role may have changed while the lookup waited for a disk thread.
+    ErrorCode error =
+        role.isFollower() && request.replicaId() == DEBUGGING_REPLICA_ID
+            ? ErrorCode.NONE
+            : role.error();
+    error = error == ErrorCode.NONE ? role.checkLeaderEpoch(requested.currentLeaderEpoch()) : error;
+    if (error != ErrorCode.NONE) {
+      return CompletableFuture.completedFuture(errorResult(requested, error));
     }
-    LocalPartitionLookup.Result found =
-        partitions.findReadable(topic, requested.partitionIndex(), allowsFollower);
-    if (found.partition() == null) {
-      return errorResult(requested, found.error());
-    }
-    PartitionRole role = found.partition().role();
-    ErrorCode epochError = role.checkLeaderEpoch(requested.currentLeaderEpoch());
-    if (epochError != ErrorCode.NONE) {
-      return errorResult(requested, epochError);
-    }
-    LogView view = found.partition().view();
+    FetchIsolation isolation = isolation(request);
+    LogView view = partition.view();
     try {
       if (context.version() == 0) {
-        return new ListOffsets.Response.PartitionResponse(
-            requested.partitionIndex(),
-            ErrorCode.NONE.code(),
-            view.segmentOffsetsBefore(
-                requested.timestamp(), requested.maxNumOffsets(), isolation, clock.wallClockMs()),
-            -1,
-            -1,
-            -1);
+        return CompletableFuture.completedFuture(
+            new ListOffsets.Response.PartitionResponse(
+                requested.partitionIndex(),
+                ErrorCode.NONE.code(),
+                view.segmentOffsetsBefore(
+                    requested.timestamp(),
+                    requested.maxNumOffsets(),
+                    isolation,
+                    clock.wallClockMs()),
+                -1,
+                -1,
+                -1));
       }
-      TimestampAndOffset offset = find(view, requested.timestamp(), isolation, role.leaderEpoch());
-      boolean atEnd =
-          requested.timestamp() == LATEST
-              || (offset.offset() < 0 && requested.timestamp() >= MAX_TIMESTAMP);
-      if (atEnd && isolation != FetchIsolation.LOG_END && view.isHighWatermarkBehindEpochStart()) {
-        // A new leader's high watermark may be lower than its predecessor's, so return an error
-        // instead of a latest offset that goes backwards (KIP-207).
-        return errorResult(requested, notAvailable(context.version()));
-      }
-      return new ListOffsets.Response.PartitionResponse(
-          requested.partitionIndex(),
-          ErrorCode.NONE.code(),
-          List.of(),
-          offset.timestamp(),
-          offset.offset(),
-          context.version() < 4 ? -1 : offset.leaderEpoch());
+      return OffsetLookup.find(
+              view, requested.timestamp(), isolation, role.leaderEpoch(), request.timeoutMs())
+          .thenApply(offset -> result(context.version(), requested, view, isolation, offset))
+          .exceptionally(
+              failure ->
+                  errorResult(
+                      requested,
+                      failure.getCause() instanceof TimeoutException
+                          ? ErrorCode.REQUEST_TIMED_OUT
+                          : ErrorCode.UNKNOWN_SERVER_ERROR));
     } catch (StorageException e) {
       log.error(
-          "Failed to read the log for a ListOffsets request partition={}-{}",
-          topic,
-          requested.partitionIndex(),
+          "Failed to read the log for a ListOffsets request partition={}",
+          partition.topicPartition(),
           e);
-      found.partition().onReadFailure();
-      return errorResult(requested, ErrorCode.KAFKA_STORAGE_ERROR);
+      partition.onReadFailure();
+      return CompletableFuture.completedFuture(
+          errorResult(requested, ErrorCode.KAFKA_STORAGE_ERROR));
     }
+  }
+
+  private static ListOffsets.Response.PartitionResponse result(
+      int version,
+      ListOffsets.Request.Partition requested,
+      LogView view,
+      FetchIsolation isolation,
+      TimestampAndOffset offset) {
+    boolean atEnd =
+        requested.timestamp() == OffsetLookup.LATEST
+            || (offset.offset() < 0 && requested.timestamp() >= OffsetLookup.MAX_TIMESTAMP);
+    if (atEnd && isolation != FetchIsolation.LOG_END && view.isHighWatermarkBehindEpochStart()) {
+      // A new leader's high watermark may be lower than its predecessor's, so return an error
+      // instead of a latest offset that goes backwards (KIP-207).
+      return errorResult(requested, notAvailable(version));
+    }
+    return new ListOffsets.Response.PartitionResponse(
+        requested.partitionIndex(),
+        ErrorCode.NONE.code(),
+        List.of(),
+        offset.timestamp(),
+        offset.offset(),
+        version < 4 ? -1 : offset.leaderEpoch());
   }
 
   private static ErrorCode notAvailable(int version) {
     return version < 5 ? ErrorCode.LEADER_NOT_AVAILABLE : ErrorCode.OFFSET_NOT_AVAILABLE;
-  }
-
-  private static boolean supportsTimestamp(int version, long timestamp) {
-    if (timestamp >= EARLIEST) {
-      return true;
-    }
-    if (timestamp == MAX_TIMESTAMP) {
-      return version >= 7;
-    }
-    if (timestamp == EARLIEST_LOCAL) {
-      return version >= 8;
-    }
-    if (timestamp == LATEST_TIERED) {
-      return version >= 9;
-    }
-    return timestamp == EARLIEST_PENDING_UPLOAD && version >= 11;
-  }
-
-  private static TimestampAndOffset find(
-      LogView view, long timestamp, FetchIsolation isolation, int leaderEpoch) {
-    TimestampAndOffset none = new TimestampAndOffset(-1, -1, -1);
-    if (timestamp == LATEST) {
-      return new TimestampAndOffset(-1, view.maxReadOffset(isolation), leaderEpoch);
-    }
-    if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
-      long start = view.logStartOffset();
-      return new TimestampAndOffset(-1, start, view.leaderEpochForOffset(start));
-    }
-    if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
-      return none;
-    }
-    TimestampAndOffset found =
-        timestamp == MAX_TIMESTAMP
-            ? view.offsetOfMaxTimestamp()
-            : view.offsetForTimestamp(timestamp);
-    return found != null && found.offset() < view.maxReadOffset(isolation) ? found : none;
   }
 
   private static ListOffsets.Response.PartitionResponse errorResult(

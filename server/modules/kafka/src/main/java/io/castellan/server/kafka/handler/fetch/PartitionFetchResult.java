@@ -72,6 +72,21 @@ record PartitionFetchResult(
         topic, target, error, null, null, null, 0, null, null, NO_PREFERRED_REPLICA);
   }
 
+  /** Returns the result for a follower whose next records are only in tiered storage. */
+  static PartitionFetchResult moved(String topic, FetchRequestPartition target, LogView view) {
+    return new PartitionFetchResult(
+        topic,
+        target,
+        ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE,
+        view,
+        null,
+        null,
+        0,
+        null,
+        null,
+        NO_PREFERRED_REPLICA);
+  }
+
   static PartitionFetchResult diverged(
       String topic, FetchRequestPartition target, LogView view, LeaderEpochFileCache.Entry end) {
     return new PartitionFetchResult(

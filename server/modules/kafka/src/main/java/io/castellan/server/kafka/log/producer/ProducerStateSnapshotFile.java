@@ -46,7 +46,16 @@ public final class ProducerStateSnapshotFile {
    */
   public static Path write(
       Path directory, long offset, ProducerStateManager producers, boolean fsync) {
-    Path path = SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT);
+    return write(
+        SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT), encode(producers), fsync);
+  }
+
+  /** Returns the content of a snapshot without producers. */
+  public static byte[] empty() {
+    return encode(new ProducerStateManager("")).array();
+  }
+
+  private static ByteBuffer encode(ProducerStateManager producers) {
     ByteBuffer bytes = ByteBuffer.allocate(HEADER_BYTES + ENTRY_BYTES * producers.all().size());
     bytes.putShort(VERSION).putInt(0).putInt(producers.all().size());
     for (ProducerStateEntry producer : producers.all()) {
@@ -61,7 +70,36 @@ public final class ProducerStateSnapshotFile {
           .putInt(producer.coordinatorEpoch)
           .putLong(producer.txnFirstOffset);
     }
-    bytes.putInt(CRC_OFFSET, checksum(bytes)).flip();
+    return bytes.putInt(CRC_OFFSET, checksum(bytes)).flip();
+  }
+
+  /** Writes and fsyncs a snapshot that another log has taken, and returns its state. */
+  public static ProducerStateManager install(Path directory, long offset, byte[] content) {
+    Path path = SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT);
+    ProducerStateManager producers =
+        new ProducerStateManager(String.valueOf(directory.getFileName()));
+    String problem = parse(ByteBuffer.wrap(content), producers);
+    if (problem != null) {
+      throw StorageException.corrupt(path, problem);
+    }
+    write(path, ByteBuffer.wrap(content), true);
+    return producers;
+  }
+
+  /** Returns the content of the snapshot at an offset, or null if it is missing or damaged. */
+  public static byte @Nullable [] content(Path directory, long offset) {
+    Path path = SegmentFiles.path(directory, offset, SegmentFiles.SNAPSHOT);
+    try {
+      byte[] content = Files.readAllBytes(path);
+      return check(ByteBuffer.wrap(content)) == null ? content : null;
+    } catch (java.nio.file.NoSuchFileException e) {
+      return null;
+    } catch (IOException e) {
+      throw StorageException.failed("read", path, e);
+    }
+  }
+
+  private static Path write(Path path, ByteBuffer bytes, boolean fsync) {
     try (FileChannel file =
         FileChannel.open(
             path,
@@ -104,6 +142,19 @@ public final class ProducerStateSnapshotFile {
     } catch (IOException e) {
       throw StorageException.failed("read", path, e);
     }
+    return parse(bytes, producers);
+  }
+
+  private static @Nullable String parse(ByteBuffer bytes, ProducerStateManager producers) {
+    String problem = check(bytes);
+    while (problem == null && bytes.hasRemaining()) {
+      producers.restore(readProducer(bytes));
+    }
+    return problem;
+  }
+
+  /** Reads a snapshot's header, and returns a description of any corruption or null. */
+  public static @Nullable String check(ByteBuffer bytes) {
     if (bytes.remaining() < HEADER_BYTES) {
       return "size: " + bytes.remaining() + " (expected: >= " + HEADER_BYTES + ")";
     }
@@ -126,9 +177,7 @@ public final class ProducerStateSnapshotFile {
           + bytes.remaining()
           + " bytes)";
     }
-    for (int i = 0; i < count; i++) {
-      producers.restore(readProducer(bytes));
-    }
+
     return null;
   }
 

@@ -121,6 +121,14 @@ public final class AbortedTxnIndex {
     return count == 0;
   }
 
+  /** Returns the entries in the file's format. */
+  public byte[] toBytes() {
+    List<AbortedTxn> all = entries;
+    ByteBuffer bytes = ByteBuffer.allocate(all.size() * ENTRY_BYTES);
+    all.forEach(txn -> bytes.put(encode(txn)));
+    return bytes.array();
+  }
+
   private static ByteBuffer encode(AbortedTxn txn) {
     return ByteBuffer.allocate(ENTRY_BYTES)
         .putShort(VERSION)

@@ -126,6 +126,19 @@ public abstract class SparseIndex {
     }
   }
 
+  /** Returns all entries in the file's format. May block on disk. */
+  public final byte[] toBytes() {
+    Entries snapshot = entries;
+    int fileBytes = snapshot.inFile * entryBytes;
+    byte[] bytes = new byte[snapshot.count() * entryBytes];
+    for (int from = 0; from < snapshot.inFile; from += BLOCK_ENTRIES) {
+      int length = Math.min(BLOCK_ENTRIES, snapshot.inFile - from) * entryBytes;
+      read(BLOCK.get().clear().limit(length), from).get(bytes, from * entryBytes, length);
+    }
+    System.arraycopy(snapshot.tail, 0, bytes, fileBytes, bytes.length - fileBytes);
+    return bytes;
+  }
+
   /** Returns the number of entries. */
   public final int count() {
     return entries.count();

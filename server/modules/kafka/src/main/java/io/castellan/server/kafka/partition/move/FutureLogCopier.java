@@ -4,11 +4,13 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.log.FetchIsolation;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.LogAppendResult;
+import io.castellan.server.kafka.log.LogPrefix;
 import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.kafka.partition.LogDirMove;
 import io.castellan.server.storage.StorageException;
 import io.netty.buffer.ByteBuf;
@@ -40,11 +42,12 @@ public final class FutureLogCopier {
     LogView source = move.partition().view();
     move.setSourceTruncationCount(source.truncationCount());
     long end = future.logEndOffset();
-    if (end == future.logStartOffset()) {
+    long start = future.view().localStartOffset();
+    if (end == start) {
       return;
     }
     long commonEndOffset = findCommonEndOffset(source, future.view());
-    if (commonEndOffset <= future.logStartOffset()) {
+    if (commonEndOffset <= start) {
       future.truncateFullyAndStartAt(source.logStartOffset(), 0);
     } else if (commonEndOffset < end) {
       future.truncateTo(commonEndOffset, 0);
@@ -80,10 +83,11 @@ public final class FutureLogCopier {
       return 0;
     }
     long offset = future.logEndOffset();
-    if (offset < source.logStartOffset()) {
-      // The source log's start offset is beyond the future log's end offset, so empty the future
-      // log and restart it at that start offset.
-      future.truncateFullyAndStartAt(source.logStartOffset(), nowMs);
+    if (offset < source.localStartOffset()) {
+      // The source log no longer has the next records, so the future log restarts where it begins.
+      if (!restart(future, move.partition().log(), source, nowMs)) {
+        return 0;
+      }
       move.deletions().deleteDue(Long.MAX_VALUE);
       offset = future.logEndOffset();
     }
@@ -95,9 +99,12 @@ public final class FutureLogCopier {
           "a file was deleted during the move; start the move again");
     }
     if (slice == null) {
-      // OFFSET_OUT_OF_RANGE means that the records were deleted from the source log during this
+      // An error means that the records were deleted from the source log during this
       // read, so the caller should try again.
-      return read.error() == ErrorCode.OFFSET_OUT_OF_RANGE ? 0 : CAUGHT_UP;
+      return read.error() == ErrorCode.OFFSET_OUT_OF_RANGE
+              || read.error() == ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE
+          ? 0
+          : CAUGHT_UP;
     }
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(slice.sizeInBytes());
     try {
@@ -130,6 +137,28 @@ public final class FutureLogCopier {
       }
     }
     return false;
+  }
+
+  /** Returns false if the source's first segment has been deleted since the view was taken. */
+  private static boolean restart(
+      PartitionLog future, PartitionLog log, LogView source, long nowMs) {
+    long start = source.localStartOffset();
+    if (start == source.logStartOffset()) {
+      future.truncateFullyAndStartAt(start, nowMs);
+      return true;
+    }
+    byte[] snapshot = ProducerStateSnapshotFile.content(log.directory(), start);
+    if (snapshot == null && log.view().localStartOffset() != start) {
+      return false;
+    }
+    future.restartAfter(
+        new LogPrefix(
+            start,
+            source.leaderEpochs(),
+            snapshot == null ? ProducerStateSnapshotFile.empty() : snapshot),
+        source.logStartOffset(),
+        nowMs);
+    return true;
   }
 
   private static PartitionLog future(LogDirMove move) {

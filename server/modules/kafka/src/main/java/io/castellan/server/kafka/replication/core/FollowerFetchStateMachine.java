@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.replication.core;
 
 import java.util.ArrayDeque;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine that truncates a follower's log to a prefix of the leader's and then fetches,
@@ -18,7 +19,12 @@ public final class FollowerFetchStateMachine {
    * leader epoch, or truncate.
    */
   public sealed interface Step
-      permits Fetch, FetchEpochEndOffset, Truncate, TruncateFullyAndStartAt {}
+      permits Fetch,
+          FetchEpochEndOffset,
+          FetchLocalStart,
+          RestartAfter,
+          Truncate,
+          TruncateFullyAndStartAt {}
 
   /**
    * The follower must fetch from the leader.
@@ -55,9 +61,29 @@ public final class FollowerFetchStateMachine {
    */
   public record TruncateFullyAndStartAt(long offset) implements Step {}
 
+  /**
+   * The follower must ask the leader where to continue, because its next records are only in tiered
+   * storage (KIP-405).
+   *
+   * @param skipsUploaded whether to ask for the first offset that awaits upload (KIP-1023) instead
+   *     of the first local one
+   */
+  public record FetchLocalStart(boolean skipsUploaded) implements Step {}
+
+  /**
+   * The follower must delete its whole log and continue after a remote segment.
+   *
+   * @param offset an offset in that segment
+   * @param epoch the leader epoch of that offset in the leader's log
+   */
+  public record RestartAfter(long offset, int epoch) implements Step {}
+
   private final boolean truncatesOnFetch;
   private final FollowerLogOffsetsProvider log;
   private final ArrayDeque<Step> pendingSteps = new ArrayDeque<>(2);
+
+  /** The leader's local start while the epoch of the offset before it is being looked up. */
+  private @Nullable RestartAfter restart;
 
   /**
    * Starts following a leader.
@@ -91,7 +117,7 @@ public final class FollowerFetchStateMachine {
     return new Fetch(log.logEndOffset(), lastEpoch);
   }
 
-  /** Records that a {@link Truncate} or {@link TruncateFullyAndStartAt} step has been performed. */
+  /** Records that a step that truncates or restarts the log has been performed. */
   public void onTruncated() {
     pendingSteps.remove();
   }
@@ -105,7 +131,49 @@ public final class FollowerFetchStateMachine {
    */
   public void onEpochEnd(LeaderEpochEndOffset leaderEpochEnd) {
     pendingSteps.clear();
-    truncateToCommonPrefix(leaderEpochEnd, true);
+    RestartAfter after = restart;
+    restart = null;
+    if (after == null) {
+      truncateToCommonPrefix(leaderEpochEnd, true);
+    } else {
+      pendingSteps.add(
+          leaderEpochEnd.endOffset() > after.offset
+              ? new RestartAfter(after.offset, leaderEpochEnd.epoch())
+              : after);
+    }
+  }
+
+  /** Handles OFFSET_MOVED_TO_TIERED_STORAGE in the leader's response to {@link Fetch}. */
+  public void onMovedToTieredStorage(boolean skipsUploaded) {
+    pendingSteps.clear();
+    pendingSteps.add(new FetchLocalStart(skipsUploaded));
+  }
+
+  /**
+   * Handles the leader's response to {@link FetchLocalStart}. The offset before the local start is
+   * in the same epoch, unless the previous epoch ends right there.
+   *
+   * @param offset -1 if the leader knows of no offset that awaits upload
+   * @return false if the follower should back off and then fetch again
+   */
+  public boolean onLocalStart(long offset, int epoch) {
+    boolean skippedUploaded =
+        pendingSteps.poll() instanceof FetchLocalStart lookup && lookup.skipsUploaded;
+    if (offset < 0 && skippedUploaded) {
+      onMovedToTieredStorage(false);
+      return true;
+    }
+    if (offset <= log.logEndOffset()) {
+      return false;
+    }
+    RestartAfter after = new RestartAfter(offset - 1, epoch);
+    if (epoch > 0) {
+      restart = after;
+      pendingSteps.add(new FetchEpochEndOffset(epoch - 1));
+    } else {
+      pendingSteps.add(after);
+    }
+    return true;
   }
 
   /**

@@ -116,4 +116,15 @@ final class PartitionFetchState {
         ? lookup
         : null;
   }
+
+  /** Returns the ListOffsets timestamp with which to find the leader's local start, or 0. */
+  long localStartTimestamp() {
+    if (pendingRequest != null
+        && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchLocalStart lookup) {
+      return lookup.skipsUploaded()
+          ? ReplicaFetcherRequestBuilder.EARLIEST_PENDING_UPLOAD
+          : ReplicaFetcherRequestBuilder.EARLIEST_LOCAL;
+    }
+    return 0;
+  }
 }

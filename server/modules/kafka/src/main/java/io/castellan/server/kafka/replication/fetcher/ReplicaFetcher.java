@@ -44,6 +44,9 @@ final class ReplicaFetcher {
    */
   private static final int QUEUE_BACKOFF_MS = 100;
 
+  private static final int FIRST_WITH_LOCAL_START = 8;
+  private static final int FIRST_WITH_PENDING_UPLOAD = 11;
+
   private static final Logger log = LoggerFactory.getLogger(ReplicaFetcher.class);
 
   private final int leader;
@@ -79,6 +82,9 @@ final class ReplicaFetcher {
    * arrives.
    */
   private @Nullable ReplicaFetcherApiVersions versions;
+
+  /** The newest ListOffsets version that both sides support. */
+  private int leaderListOffsets;
 
   /**
    * The number of partitions still processing a response. No request is sent until it is zero and
@@ -331,9 +337,9 @@ final class ReplicaFetcher {
     List<PartitionFetchState> needEpochEnd =
         select(fetchState -> fetchState.pendingEpochLookup() != null);
     if (!needEndOffset.isEmpty()) {
-      listOffsets(supported, needEndOffset, true);
+      listOffsets(supported.listOffsets(), needEndOffset, ReplicaFetcherRequestBuilder.LATEST);
     } else if (!needStartOffset.isEmpty()) {
-      listOffsets(supported, needStartOffset, false);
+      listOffsets(supported.listOffsets(), needStartOffset, ReplicaFetcherRequestBuilder.EARLIEST);
     } else if (!needEpochEnd.isEmpty()) {
       send(
           ApiKey.OFFSET_FOR_LEADER_EPOCH,
@@ -341,6 +347,28 @@ final class ReplicaFetcher {
           requests.offsetForLeaderEpoch(needEpochEnd),
           OffsetForLeaderEpoch.Response.class,
           response -> responseHandler.handle(response, needEpochEnd));
+    } else {
+      findLocalStarts();
+    }
+  }
+
+  /** A leader that has tiered storage knows these timestamps, whatever the inter-broker version. */
+  private void findLocalStarts() {
+    List<PartitionFetchState> skipping =
+        select(
+            fetchState ->
+                fetchState.localStartTimestamp()
+                    == ReplicaFetcherRequestBuilder.EARLIEST_PENDING_UPLOAD);
+    if (!skipping.isEmpty() && leaderListOffsets >= FIRST_WITH_PENDING_UPLOAD) {
+      listOffsets(
+          FIRST_WITH_PENDING_UPLOAD,
+          skipping,
+          ReplicaFetcherRequestBuilder.EARLIEST_PENDING_UPLOAD);
+      return;
+    }
+    List<PartitionFetchState> moved = select(fetchState -> fetchState.localStartTimestamp() != 0);
+    if (!moved.isEmpty()) {
+      listOffsets(FIRST_WITH_LOCAL_START, moved, ReplicaFetcherRequestBuilder.EARLIEST_LOCAL);
     }
   }
 
@@ -398,6 +426,8 @@ final class ReplicaFetcher {
         supported -> {
           requestInFlight = false;
           versions = config.versions().limitedTo(supported);
+          leaderListOffsets =
+              supported.usableVersion(ApiKey.LIST_OFFSETS, FIRST_WITH_PENDING_UPLOAD);
           if (versions == null) {
             onFailure(
                 "the leader runs a Kafka release older than 2.7; set inter.broker.protocol.version"
@@ -416,14 +446,13 @@ final class ReplicaFetcher {
     return needOffsetLookup.stream().filter(filter).toList();
   }
 
-  private void listOffsets(
-      ReplicaFetcherApiVersions supported, List<PartitionFetchState> outOfRange, boolean latest) {
+  private void listOffsets(int version, List<PartitionFetchState> requested, long timestamp) {
     send(
         ApiKey.LIST_OFFSETS,
-        supported.listOffsets(),
-        requests.listOffsets(outOfRange, latest),
+        version,
+        requests.listOffsets(requested, timestamp),
         ListOffsets.Response.class,
-        response -> responseHandler.handle(response, outOfRange, latest));
+        response -> responseHandler.handle(response, requested, timestamp));
   }
 
   private void fetch(ReplicaFetcherApiVersions supported) {

@@ -22,8 +22,10 @@ import java.util.function.Supplier;
  * leader.
  */
 final class ReplicaFetcherRequestBuilder {
-  private static final long EARLIEST = -2;
-  private static final long LATEST = -1;
+  static final long LATEST = -1;
+  static final long EARLIEST = -2;
+  static final long EARLIEST_LOCAL = -4;
+  static final long EARLIEST_PENDING_UPLOAD = -6;
   private static final byte READ_UNCOMMITTED = 0;
   private static final long HIGH_WATERMARK_UNKNOWN = Long.MAX_VALUE;
   private static final Fetch.Request.ReplicaState NO_REPLICA_STATE =
@@ -93,22 +95,18 @@ final class ReplicaFetcherRequestBuilder {
                     Objects.requireNonNull(state.pendingEpochLookup()).epoch())));
   }
 
-  /**
-   * Builds a request for the leader's log end offsets if {@code latest} is true, otherwise for its
-   * log start offsets.
-   */
-  ListOffsets.Request listOffsets(List<PartitionFetchState> outOfRange, boolean latest) {
+  ListOffsets.Request listOffsets(List<PartitionFetchState> partitions, long timestamp) {
     return new ListOffsets.Request(
         config.brokerId(),
         READ_UNCOMMITTED,
         byTopic(
-            outOfRange,
+            partitions,
             ListOffsets.Request.Topic::new,
             state ->
                 new ListOffsets.Request.Partition(
                     state.partition().topicPartition().partition(),
                     state.partition().leaderEpoch(),
-                    latest ? LATEST : EARLIEST,
+                    timestamp,
                     1)),
         config.maxWaitMs());
   }

@@ -62,7 +62,9 @@ final class ReplicaFetcherResponseHandler {
     if (error == ErrorCode.OFFSET_OUT_OF_RANGE) {
       fetcher.onOutOfRange(state);
     } else if (error == ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE) {
-      fetcher.runOnPartition(state, state.partition()::onMovedToTieredStorage);
+      fetcher.runOnPartition(
+          state,
+          callback -> state.partition().onMovedToTieredStorage(data.logStartOffset(), callback));
     } else if (error != ErrorCode.NONE) {
       onError(state, error);
     } else if (data.divergingEpoch().epoch() >= 0 || data.divergingEpoch().endOffset() >= 0) {
@@ -116,9 +118,9 @@ final class ReplicaFetcherResponseHandler {
   /**
    * Handles a ListOffsets response.
    *
-   * @param latest true for log end offsets, which are requested first; false for log start offsets
+   * @param timestamp what was requested; after OFFSET_OUT_OF_RANGE the log end offset comes first
    */
-  void handle(ListOffsets.Response response, List<PartitionFetchState> requested, boolean latest) {
+  void handle(ListOffsets.Response response, List<PartitionFetchState> requested, long timestamp) {
     Map<TopicPartition, PartitionFetchState> byPartition = byPartition(requested);
     for (ListOffsets.Response.TopicResponse topic : response.topics()) {
       for (ListOffsets.Response.PartitionResponse found : topic.partitions()) {
@@ -130,9 +132,13 @@ final class ReplicaFetcherResponseHandler {
         }
         long offset =
             found.oldStyleOffsets().isEmpty() ? found.offset() : found.oldStyleOffsets().get(0);
-        if (error != ErrorCode.NONE || offset < 0) {
+        if (error == ErrorCode.NONE && timestamp <= ReplicaFetcherRequestBuilder.EARLIEST_LOCAL) {
+          fetcher.runOnPartition(
+              state,
+              callback -> state.partition().onLocalStart(offset, found.leaderEpoch(), callback));
+        } else if (error != ErrorCode.NONE || offset < 0) {
           onError(state, error);
-        } else if (latest) {
+        } else if (timestamp == ReplicaFetcherRequestBuilder.LATEST) {
           state.setLeaderEndOffset(offset);
         } else {
           long end = state.leaderEndOffset();

@@ -10,7 +10,7 @@ import java.util.ArrayDeque;
  * before it, but that would let a follower fetch the quota of all windows in one burst, again and
  * again.
  */
-final class ReplicationRate {
+public final class ReplicationRate {
   /** The bytes of one sample window, which starts when its first bytes are recorded. */
   private static final class Sample {
     final long startMs;
@@ -27,12 +27,12 @@ final class ReplicationRate {
   private final ArrayDeque<Sample> samples = new ArrayDeque<>();
   private long totalBytes;
 
-  ReplicationRate(int windows, long windowMs) {
+  public ReplicationRate(int windows, long windowMs) {
     this.windowMs = windowMs;
     this.retentionMs = windows * windowMs;
   }
 
-  synchronized void add(long bytes, long nowMs) {
+  public synchronized void add(long bytes, long nowMs) {
     removeExpired(nowMs);
     if (samples.isEmpty() || nowMs - samples.getLast().startMs >= windowMs) {
       samples.addLast(new Sample(nowMs));
@@ -43,7 +43,7 @@ final class ReplicationRate {
     totalBytes += bytes;
   }
 
-  synchronized double perSecond(long nowMs) {
+  public synchronized double perSecond(long nowMs) {
     removeExpired(nowMs);
     return samples.isEmpty()
         ? 0

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
@@ -159,14 +160,41 @@ final class CachedSharePartition {
   private void load(PartitionHandle handle, int epoch) {
     loading = true;
     persister.read(
-        key, epoch, (error, state) -> lane.execute(() -> onRead(handle, epoch, error, state)));
+        key,
+        epoch,
+        (error, state) -> lane.execute(() -> searchRemote(handle, epoch, error, state)));
+  }
+
+  private void searchRemote(
+      PartitionHandle handle,
+      int epoch,
+      ErrorCode error,
+      @Nullable PersistedSharePartitionState state) {
+    if (state == null
+        || state.startOffset() != PersistedSharePartitionState.NO_OFFSET
+        || handle.view().remote() == null) {
+      onRead(handle, epoch, error, state, null);
+      return;
+    }
+    var unused =
+        ShareFetchReader.remoteStartOffset(handle.view(), config.get(), lane.clock().wallClockMs())
+            .whenCompleteAsync(
+                (found, failure) ->
+                    onRead(
+                        handle,
+                        epoch,
+                        ErrorCode.UNKNOWN_SERVER_ERROR,
+                        failure == null ? state : null,
+                        found),
+                lane);
   }
 
   private void onRead(
       PartitionHandle handle,
       int epoch,
       ErrorCode error,
-      @Nullable PersistedSharePartitionState state) {
+      @Nullable PersistedSharePartitionState state,
+      @Nullable TimestampAndOffset remoteStart) {
     loading = false;
     List<QueuedTask> queuedTasks = List.copyOf(waiting);
     waiting.clear();
@@ -182,7 +210,11 @@ final class CachedSharePartition {
     boolean needsStartOffset = state.startOffset() == PersistedSharePartitionState.NO_OFFSET;
     PersistedSharePartitionState initialState;
     try {
-      initialState = needsStartOffset ? state.withStartOffset(initialStartOffset(handle)) : state;
+      initialState =
+          needsStartOffset
+              ? state.withStartOffset(
+                  remoteStart != null ? remoteStart.offset() : initialStartOffset(handle))
+              : state;
     } catch (StorageException e) {
       log.error(
           "Failed to read the log to determine the start offset of a share partition"

@@ -71,7 +71,8 @@ final class DeadLetterBatchBuilder {
    * Reads the keys and values of the source records.
    *
    * @param first the first offset to read
-   * @return the offset after the last record examined
+   * @return the offset after the last record examined, which is {@code first} while the records are
+   *     being downloaded
    * @throws IOException if the log is closed, was truncated or cannot be read
    */
   long read(LogView view, long first) throws IOException, InvalidRecordException {
@@ -83,6 +84,9 @@ final class DeadLetterBatchBuilder {
     LogReadResult result = view.read(first, MAX_READ_BYTES, FetchIsolation.HIGH_WATERMARK, true);
     if (result.error() != ErrorCode.NONE) {
       throw new IOException("Cannot read the log at offset " + first + ": " + result.error());
+    }
+    if (result.pending() != null) {
+      return first;
     }
     LogSegmentSlice slice = result.slice();
     if (slice == null) {

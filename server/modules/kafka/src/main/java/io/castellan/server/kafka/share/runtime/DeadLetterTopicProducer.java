@@ -161,6 +161,10 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
             source.topicPartition(),
             e);
       }
+      if (until == next) {
+        retry("the records are being read from tiered storage");
+        return;
+      }
       // The buffer is unpooled, because the inter-broker client does not release it when a send
       // fails.
       ByteBuf out = Unpooled.buffer();

@@ -7,6 +7,7 @@ import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.log.LogSegmentSlice;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.RecordBatchSummary;
+import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.share.partition.AcquiredRecords;
@@ -17,6 +18,7 @@ import io.castellan.server.kafka.share.partition.SharePartitionConfig;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Reads a partition's log for share fetches. Stateless. */
@@ -35,9 +37,15 @@ final class ShareFetchReader {
 
   private ShareFetchReader() {}
 
-  /** Loads the records from an offset on into the page cache. May block on disk. */
-  static void loadIntoPageCache(LogView view, SharePartitionConfig config, long offset) {
-    LogSegmentSlice slice = view.read(offset, MAX_DISK_READ_BYTES, isolation(config), true).slice();
+  /**
+   * Loads the records from an offset on into the page cache. May block on disk.
+   *
+   * @return a future that is incomplete while the records are being downloaded
+   */
+  static CompletableFuture<?> loadIntoPageCache(
+      LogView view, SharePartitionConfig config, long offset) {
+    LogReadResult read = view.read(offset, MAX_DISK_READ_BYTES, isolation(config), true);
+    LogSegmentSlice slice = read.slice();
     if (slice != null) {
       try {
         slice.loadIntoPageCache();
@@ -45,6 +53,9 @@ final class ShareFetchReader {
         slice.release();
       }
     }
+    return read.pending() == null
+        ? CompletableFuture.completedFuture(null)
+        : read.pending().retry();
   }
 
   /**
@@ -54,7 +65,7 @@ final class ShareFetchReader {
   private static @Nullable LogReadResult readCached(
       LogView view, SharePartitionConfig config, long offset, int maxBytes, boolean justLoaded) {
     LogReadResult read = view.read(offset, maxBytes, isolation(config), true, false);
-    if (read != null) {
+    if (read != null && read.pending() == null) {
       LogSegmentSlice slice = read.slice();
       if (slice == null || slice.isLikelyCached()) {
         return read;
@@ -68,6 +79,17 @@ final class ShareFetchReader {
 
   static FetchIsolation isolation(SharePartitionConfig config) {
     return config.readCommitted() ? FetchIsolation.TXN_COMMITTED : FetchIsolation.HIGH_WATERMARK;
+  }
+
+  /** Searches tiered storage for the start offset of a share partition that starts by duration. */
+  static CompletableFuture<@Nullable TimestampAndOffset> remoteStartOffset(
+      LogView view, SharePartitionConfig config, long wallClockMs) {
+    RemoteLog remote = view.remote();
+    return remote != null
+            && config.autoOffsetReset()
+                instanceof SharePartitionConfig.AutoOffsetReset.ByDuration byDuration
+        ? remote.offsetForTimestamp(view, wallClockMs - byDuration.age().toMillis(), 0)
+        : CompletableFuture.completedFuture(null);
   }
 
   /**
@@ -107,12 +129,13 @@ final class ShareFetchReader {
     }
     LogReadResult read =
         view.read(sharePartition.fetchOffset(), wantedBytes, isolation(config), true, justLoaded);
-    if (read == null) {
+    if (read == null || (read.pending() != null && !justLoaded)) {
       return OptionalInt.empty();
     }
     LogSegmentSlice slice = read.slice();
     if (slice == null) {
-      return OptionalInt.of(read.error() == ErrorCode.NONE ? 0 : wantedBytes);
+      return OptionalInt.of(
+          read.error() == ErrorCode.NONE && read.pending() == null ? 0 : wantedBytes);
     }
     int ready = slice.hasLaterSegment(isolation(config)) ? wantedBytes : slice.sizeInBytes();
     slice.release();
@@ -152,7 +175,7 @@ final class ShareFetchReader {
         List<RecordBatchSummary> batches = slice.batches(offset + request.maxRecords());
         List<AcquiredRecords> acquired =
             sharePartition.acquire(
-                request, offset, markSkippedBatches(batches, view, config, offset, slice), nowMs);
+                request, offset, markSkippedBatches(batches, config, offset, slice), nowMs);
         if (!acquired.isEmpty()) {
           sliceHandedOff = true;
           return new SharePartitionFetchResult(
@@ -179,11 +202,10 @@ final class ShareFetchReader {
    */
   private static List<RecordBatchOffsetRange> markSkippedBatches(
       List<RecordBatchSummary> batches,
-      LogView view,
       SharePartitionConfig config,
       long offset,
       LogSegmentSlice slice) {
-    List<AbortedTxn> aborted = config.readCommitted() ? view.abortedTxns(offset, slice) : List.of();
+    List<AbortedTxn> aborted = config.readCommitted() ? slice.abortedTxns(offset) : List.of();
     List<RecordBatchOffsetRange> fetched = new ArrayList<>(batches.size());
     for (RecordBatchSummary batch : batches) {
       boolean skipped =

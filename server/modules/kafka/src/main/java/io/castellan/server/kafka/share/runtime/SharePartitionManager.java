@@ -12,6 +12,7 @@ import io.castellan.server.storage.StorageException;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -199,8 +200,9 @@ public final class SharePartitionManager implements AutoCloseable {
         .diskReadExecutor()
         .execute(
             () -> {
+              CompletableFuture<?> loaded = CompletableFuture.completedFuture(null);
               try {
-                ShareFetchReader.loadIntoPageCache(partition.view(), config, offset);
+                loaded = ShareFetchReader.loadIntoPageCache(partition.view(), config, offset);
               } catch (StorageException e) {
                 // Only log the error. The retried share fetch will hit it again and report it.
                 log.debug(
@@ -208,7 +210,7 @@ public final class SharePartitionManager implements AutoCloseable {
                     partition.topicPartition(),
                     e.toString());
               }
-              onDone.run();
+              var unused = loaded.thenRun(onDone);
             });
   }
 

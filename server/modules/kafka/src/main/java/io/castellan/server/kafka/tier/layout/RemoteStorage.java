@@ -183,22 +183,6 @@ public final class RemoteStorage implements AutoCloseable {
     return reader.findTimestamp(segment, timestamp, fromOffset);
   }
 
-  /**
-   * Returns the first record with the segment's largest timestamp, or null if none has a timestamp.
-   * As in a local segment, it is below {@code fromOffset} if no later record has that timestamp.
-   */
-  public @Nullable TimestampAndOffset findMaxTimestamp(RemoteSegment segment, long fromOffset)
-      throws IOException {
-    long timestamp = segment.maxTimestampMs();
-    if (timestamp < 0) {
-      return null;
-    }
-    TimestampAndOffset found = findTimestamp(segment, timestamp, fromOffset);
-    return found != null || fromOffset <= segment.startOffset()
-        ? found
-        : findTimestamp(segment, timestamp, segment.startOffset());
-  }
-
   /** Returns the transactions whose abort markers are in a segment, in marker order. */
   public List<AbortedTxn> abortedTxns(RemoteSegment segment) throws IOException {
     if (segment.txnIndexEmpty()) {

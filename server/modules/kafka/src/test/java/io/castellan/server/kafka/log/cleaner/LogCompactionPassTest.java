@@ -351,7 +351,7 @@ class LogCompactionPassTest {
     LogReadResult read = test.log.view().read(0, 1 << 20, FetchIsolation.TXN_COMMITTED, true);
     LogSegmentSlice slice = read.slice();
     assertNotNull(slice);
-    int count = test.log.view().abortedTxns(0, slice).size();
+    int count = slice.abortedTxns(0).size();
     slice.release();
     return count;
   }

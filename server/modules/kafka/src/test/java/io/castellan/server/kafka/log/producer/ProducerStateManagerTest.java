@@ -130,7 +130,7 @@ class ProducerStateManagerTest {
         LogSegmentSlice slice =
             test.log.view().read(0, 10_000, FetchIsolation.TXN_COMMITTED, true).slice();
         assertNotNull(slice);
-        assertEquals(List.of(new AbortedTxn(1, 1, 4, 5)), test.log.view().abortedTxns(0, slice));
+        assertEquals(List.of(new AbortedTxn(1, 1, 4, 5)), slice.abortedTxns(0));
         slice.release();
         if (round == 0) {
           test.crash();

@@ -207,7 +207,7 @@ class CorruptIndexAndCheckpointRecoveryTest {
     LogSegmentSlice batch =
         requireNonNull(view.read(offset, 1, FetchIsolation.TXN_COMMITTED, true).slice());
     batch.release();
-    return view.abortedTxns(offset, batch).stream().anyMatch(txn -> txn.firstOffset() <= offset);
+    return batch.abortedTxns(offset).stream().anyMatch(txn -> txn.firstOffset() <= offset);
   }
 
   private static void damage(Path file, String damageKind) throws IOException {

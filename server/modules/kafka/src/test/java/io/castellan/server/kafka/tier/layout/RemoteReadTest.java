@@ -119,9 +119,9 @@ class RemoteReadTest {
     assertEquals(new TimestampAndOffset(250, 25, -1), storage.findTimestamp(remote, 250, 20));
     assertEquals(new TimestampAndOffset(920, 32, -1), storage.findTimestamp(remote, 911, 0));
     assertNull(storage.findTimestamp(remote, 991, 0));
-    assertEquals(new TimestampAndOffset(990, 39, -1), storage.findMaxTimestamp(remote, 0));
-    assertEquals(new TimestampAndOffset(990, 49, -1), storage.findMaxTimestamp(remote, 40));
-    assertEquals(new TimestampAndOffset(990, 39, -1), storage.findMaxTimestamp(remote, 50));
+    assertEquals(new TimestampAndOffset(990, 39, -1), storage.findTimestamp(remote, 990, 0));
+    assertEquals(new TimestampAndOffset(990, 49, -1), storage.findTimestamp(remote, 990, 40));
+    assertNull(storage.findTimestamp(remote, 990, 50));
   }
 
   @Test

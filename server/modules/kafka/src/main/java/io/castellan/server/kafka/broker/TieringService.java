@@ -1,0 +1,87 @@
+package io.castellan.server.kafka.broker;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.TieredStorageSettings;
+import io.castellan.server.kafka.log.RemoteLog;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.partition.PartitionHandle;
+import io.castellan.server.kafka.partition.RemoteLogService;
+import io.castellan.server.kafka.tier.RemoteLogManager;
+import io.castellan.server.kafka.tier.layout.RemoteStorage;
+import io.castellan.server.kafka.tier.metadata.MetadataConfig;
+import io.castellan.server.kafka.tier.metadata.RemoteLogMetadata;
+import io.castellan.server.logs.LogCluster;
+import java.nio.file.Path;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Assembles tiered storage. The store is checked before any log is opened, but the manager needs
+ * the replicas, which in turn need this service.
+ */
+final class TieringService implements RemoteLogService {
+  private static final Logger log = LoggerFactory.getLogger(TieringService.class);
+
+  private final MetadataConfig metadataConfig;
+  private final RemoteStorage storage;
+  private volatile @Nullable RemoteLogManager manager;
+
+  private TieringService(Settings settings, Path logDirectory, BrokerResourceManager runtime) {
+    this.metadataConfig = MetadataConfig.of(settings);
+    this.storage = runtime.add(RemoteLogManager.openStorage(settings, logDirectory));
+  }
+
+  /**
+   * Returns the service, or null if the broker has no tiered storage.
+   *
+   * @throws ConfigException if the store's config is invalid
+   */
+  static @Nullable TieringService open(
+      Settings settings, Path logDirectory, BrokerResourceManager runtime) {
+    String reasonOff = TieredStorageSettings.reasonOff(settings);
+    if (reasonOff == null) {
+      return new TieringService(settings, logDirectory, runtime);
+    }
+    if (settings.getBoolean(TieredStorageSettings.SYSTEM_KEY)) {
+      log.warn(
+          "Tiered storage is off, and this broker will not serve tiered topics: {}", reasonOff);
+    }
+    return null;
+  }
+
+  /** Starts the manager. Call it before the replicas get their roles. */
+  RemoteLogManager start(
+      DynamicBrokerConfig settings,
+      BrokerLifecycle lifecycle,
+      LogCluster cluster,
+      BrokerResourceManager runtime) {
+    if (!lifecycle.store().topics().assignsTopicIds()) {
+      throw new ConfigException(
+          "Tiered storage needs topic ids. Set inter.broker.protocol.version to 2.8 or later");
+    }
+    RemoteLogMetadata metadata =
+        new RemoteLogMetadata(metadataConfig, cluster, runtime.startLane("remote-metadata"));
+    RemoteLogManager started =
+        runtime.add(
+            new RemoteLogManager(
+                cluster.brokerId(),
+                settings.effective(),
+                storage,
+                metadata,
+                () -> lifecycle.isConnected() ? lifecycle.metadataCache().image() : null,
+                runtime.maintenanceLane()));
+    settings.subscribe(started::reconfigure);
+    manager = started;
+    return started;
+  }
+
+  @Override
+  public RemoteLog open(PartitionHandle partition, Uuid topicId) {
+    return Objects.requireNonNull(manager, "Tiered storage has not started")
+        .open(partition, topicId);
+  }
+}

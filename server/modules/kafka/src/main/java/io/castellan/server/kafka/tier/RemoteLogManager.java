@@ -1,0 +1,163 @@
+package io.castellan.server.kafka.tier;
+
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.Settings;
+import io.castellan.server.config.TieredStorageSettings;
+import io.castellan.server.kafka.log.RemoteLog;
+import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.partition.PartitionHandle;
+import io.castellan.server.kafka.partition.RemoteLogService;
+import io.castellan.server.kafka.tier.backend.StorageBackend;
+import io.castellan.server.kafka.tier.layout.RemoteStorage;
+import io.castellan.server.kafka.tier.metadata.RemoteLogMetadata;
+import io.castellan.server.kafka.tier.metadata.RemotePartition;
+import io.castellan.server.kafka.tier.metadata.RemoteSegment;
+import io.castellan.server.kafka.tier.metadata.RemoteSegments;
+import io.castellan.server.kafka.tier.store.ObjectStore;
+import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.lane.Lane;
+import io.castellan.server.metrics.MetricRegistry;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A broker's tiered storage: the entry point of this package. Thread-safe. */
+public final class RemoteLogManager implements RemoteLogService, AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(RemoteLogManager.class);
+
+  static final String INDEX_CACHE_KEY = "remote.log.index.file.cache.total.size.bytes";
+
+  private final TierContext context;
+  private final Lane timer;
+  private final DeletedTopicCleaner deletedTopics;
+  private final Set<TieredPartition> partitions = ConcurrentHashMap.newKeySet();
+
+  /**
+   * Checks the store's config, and opens it without contacting it.
+   *
+   * @param logDirectory holds the cached files by default. They get no directory of their own,
+   *     because Apache Kafka would refuse it after a swap.
+   * @throws ConfigException if a key is missing or invalid
+   */
+  public static RemoteStorage openStorage(Settings settings, Path logDirectory) {
+    Map<String, String> keys = TieredStorageSettings.storageKeys(settings);
+    StorageBackend backend = StorageBackend.parse(keys);
+    ObjectStore store = backend.open();
+    RemoteStorage storage;
+    try {
+      storage = new RemoteStorage(store, keys, logDirectory, settings.getLong(INDEX_CACHE_KEY));
+    } catch (RuntimeException e) {
+      store.close();
+      throw e;
+    }
+    log.info("Tiered storage is on store={}", store);
+    List<String> ignored =
+        Stream.concat(backend.ignoredKeys().stream(), storage.ignoredKeys().stream())
+            .map(key -> TieredStorageSettings.storagePrefix(settings) + key)
+            .toList();
+    if (!ignored.isEmpty()) {
+      log.warn("no effect: {} (the built-in store does not use it)", String.join(", ", ignored));
+    }
+    return storage;
+  }
+
+  /**
+   * Starts the periodic work.
+   *
+   * @param storage closed by {@link #close}, as is {@code metadata}
+   * @param image returns the cluster image, or null while the broker is cut off from the cluster
+   */
+  public RemoteLogManager(
+      int brokerId,
+      Settings settings,
+      RemoteStorage storage,
+      RemoteLogMetadata metadata,
+      Supplier<@Nullable ClusterImage> image,
+      Lane timer) {
+    this.context = new TierContext(brokerId, settings, storage, metadata, timer.clock());
+    this.timer = timer;
+    this.deletedTopics = new DeletedTopicCleaner(context, image);
+    context.reconfigure(settings);
+    timer.execute(this::poll);
+  }
+
+  /** Applies the dynamic broker config. */
+  public void reconfigure(Settings settings) {
+    context.reconfigure(settings);
+  }
+
+  private void poll() {
+    if (!context.closed) {
+      partitions.forEach(TieredPartition::poll);
+      deletedTopics.poll();
+      timer.schedule(context.intervalMs, this::poll);
+    }
+  }
+
+  @Override
+  public RemoteLog open(PartitionHandle handle, Uuid topicId) {
+    TieredPartition partition =
+        new TieredPartition(
+            context, handle, new RemotePartition(handle.topicPartition(), topicId), this::onClosed);
+    context.metadata.watch(partition.id());
+    context.metrics.onOpened(partition);
+    partitions.add(partition);
+    return partition;
+  }
+
+  private void onClosed(TieredPartition partition, boolean topicDeleted) {
+    partitions.remove(partition);
+    context.metrics.onClosed(partition);
+    context.problems.forget(partition.id());
+    if (topicDeleted) {
+      deletedTopics.onDeleted(partition.id(), partition.wasLeader());
+    } else {
+      context.metadata.unwatch(partition.id());
+    }
+  }
+
+  /** Returns why segments cannot be uploaded, deleted or read at present, or null. */
+  public @Nullable String problem() {
+    String metadata = context.metadata.problem();
+    return metadata != null ? metadata : context.problems.latest();
+  }
+
+  /** Returns the size of a hosted partition's uploaded segments, or null if it is not known. */
+  public @Nullable Long remoteBytes(PartitionHandle partition) {
+    Uuid topicId = partition.topicId();
+    RemoteSegments segments =
+        topicId == null
+            ? null
+            : context.metadata.segments(new RemotePartition(partition.topicPartition(), topicId));
+    return segments == null
+        ? null
+        : segments.all().stream()
+            .filter(segment -> segment.state() == RemoteSegment.State.COPY_FINISHED)
+            .mapToLong(RemoteSegment::sizeBytes)
+            .sum();
+  }
+
+  public void declareMetrics(MetricRegistry registry) {
+    context.metrics.declare(registry, context);
+  }
+
+  /** Abandons the uploads in progress. The next leader deletes what they leave. */
+  @Override
+  public void close() {
+    context.closed = true;
+    context.copyQuota.close();
+    List<BoundedWorkerPool> pools = List.of(context.copiers, context.cleaners, context.readers);
+    // An interrupt would close the files that a task shares with the log.
+    pools.forEach(BoundedWorkerPool::shutdown);
+    context.metadata.close();
+    context.storage.close();
+    pools.forEach(BoundedWorkerPool::awaitTermination);
+  }
+}
