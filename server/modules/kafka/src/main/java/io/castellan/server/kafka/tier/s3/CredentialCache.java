@@ -54,7 +54,7 @@ final class CredentialCache {
     if (first) {
       try {
         result.complete(store(loader.load()));
-      } catch (IOException | RuntimeException e) {
+      } catch (IOException | RuntimeException | Error e) {
         fail(result, e);
       }
     }
@@ -82,7 +82,7 @@ final class CredentialCache {
     return loaded;
   }
 
-  private synchronized void fail(CompletableFuture<Credentials> result, Exception cause) {
+  private synchronized void fail(CompletableFuture<Credentials> result, Throwable cause) {
     long now = clock.wallClockMs();
     loading = null;
     if (current == null || now >= current.expiresAtMs()) {

@@ -47,9 +47,16 @@ record MultipartUpload(String key, String id) {
 
   /** An attempt whose response was lost has created an upload too. */
   private void abortDuplicates(S3Client client) throws IOException {
-    for (MultipartUpload other : list(client, key)) {
-      if (other.key.equals(key) && !other.equals(this)) {
-        other.abort(client, Long.MAX_VALUE);
+    try {
+      for (MultipartUpload other : list(client, key)) {
+        if (other.key.equals(key) && !other.equals(this)) {
+          other.abort(client, Long.MAX_VALUE);
+        }
+      }
+    } catch (S3Exception e) {
+      // Failing this upload would not remove the other, which has no parts to pay for.
+      if (!S3Exception.hasCode(e, "AccessDenied")) {
+        throw e;
       }
     }
   }

@@ -99,10 +99,12 @@ final class Payload {
     if (file != null && plaintext && socket.getChannel() != null) {
       for (long offset = 0; offset < length; onProgress.run()) {
         checkCancelled();
-        if (!file.isOpen()) {
-          throw S3Exception.permanent("the local file was closed");
+        long sent;
+        try {
+          sent = file.transferTo(position + offset, blockAt(offset), socket.getChannel());
+        } catch (IOException e) {
+          throw file.isOpen() ? e : S3Exception.permanent("the local file was closed");
         }
-        long sent = file.transferTo(position + offset, blockAt(offset), socket.getChannel());
         if (sent <= 0) {
           throw truncated();
         }

@@ -1,0 +1,79 @@
+package io.castellan.server.kafka.tier.s3;
+
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.kafka.tier.store.MissingObjectException;
+import io.castellan.server.kafka.tier.store.StoreConfig;
+import io.castellan.server.lane.ManualClock;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.function.Executable;
+
+/**
+ * Stores that see nothing of the real environment, and whose every endpoint is a scripted server.
+ */
+final class S3Fixture implements AutoCloseable {
+  final ScriptedServer s3 = new ScriptedServer();
+
+  /** Plays STS, the container endpoint and instance metadata. */
+  final ScriptedServer issuer = new ScriptedServer();
+
+  final ManualClock clock = new ManualClock();
+  final Map<String, String> properties = new HashMap<>();
+  final Map<String, String> variables =
+      new HashMap<>(
+          Map.of(
+              "AWS_EC2_METADATA_DISABLED", "true",
+              "AWS_EC2_METADATA_SERVICE_ENDPOINT", issuer.url(),
+              "AWS_CONTAINER_SERVICE_ENDPOINT", issuer.url(),
+              "AWS_ENDPOINT_URL_STS", issuer.url()));
+
+  /** The keys without {@code rsm.config.storage.}. */
+  final Map<String, String> keys =
+      new HashMap<>(
+          Map.of(
+              "s3.endpoint.url", s3.url(),
+              "s3.bucket.name", "logs",
+              "s3.region", "eu-west-1",
+              "aws.access.key.id", "AKID",
+              "aws.secret.access.key", "hunter2"));
+
+  S3Client.Timing timing = new S3Client.Timing(new RetryBackoff(1, 1), 60_000, 60_000);
+  private final List<S3Store> stores = new ArrayList<>();
+
+  S3Config config() {
+    Map<String, String> prefixed = new HashMap<>();
+    keys.forEach((key, value) -> prefixed.put("storage." + key, value));
+    return new S3Config(
+        new StoreConfig(prefixed), new AwsEnvironment(variables::get, properties::get, clock));
+  }
+
+  S3Store open() {
+    S3Store store = new S3Store(config(), timing);
+    stores.add(store);
+    return store;
+  }
+
+  /** Returns the message of a failure that is not a missing object, and must contain a text. */
+  static String assertFails(String cause, Executable call) {
+    IOException failure = assertThrows(IOException.class, call);
+    String message = String.valueOf(failure.getMessage());
+    assertFalse(failure instanceof MissingObjectException);
+    assertTrue(message.contains(cause), message);
+    assertFalse(message.contains("hunter2"), message);
+    return message;
+  }
+
+  @Override
+  public void close() throws IOException {
+    stores.forEach(S3Store::close);
+    s3.close();
+    issuer.close();
+  }
+}

@@ -1,0 +1,448 @@
+package io.castellan.server.kafka.tier.s3;
+
+import static io.castellan.server.kafka.tier.s3.S3Fixture.assertFails;
+import static io.castellan.server.kafka.tier.s3.ScriptedServer.CLOSE;
+import static io.castellan.server.kafka.tier.s3.ScriptedServer.EARLY;
+import static io.castellan.server.kafka.tier.s3.ScriptedServer.error;
+import static io.castellan.server.kafka.tier.s3.ScriptedServer.head;
+import static io.castellan.server.kafka.tier.s3.ScriptedServer.response;
+import static io.castellan.server.kafka.tier.store.UploadThrottle.NONE;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.RetryBackoff;
+import io.castellan.server.kafka.tier.s3.ScriptedServer.Seen;
+import io.castellan.server.tls.TestKeyStoreGenerator;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ProxySelector;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.security.KeyStore;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.function.Executable;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * The requests that the store sends, and what it makes of responses that a real server rarely
+ * gives.
+ */
+@Timeout(50)
+class S3StoreTest {
+  private static final String OK = response(200, "");
+  private static final String CREATED =
+      response(
+          200,
+          "<InitiateMultipartUploadResult><UploadId>U</UploadId></InitiateMultipartUploadResult>");
+  private static final String PART = response(200, "", "ETag: \"e\"");
+  private static final byte[] TWO_PARTS = new byte[(5 << 20) + 1];
+
+  private final S3Fixture fixture = new S3Fixture();
+  private final ScriptedServer s3 = fixture.s3;
+  @TempDir Path directory;
+
+  @AfterEach
+  void close() throws IOException {
+    fixture.close();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "'', logs, '', https://logs.s3.eu-west-1.amazonaws.com/a%20b/c",
+    "'', logs, true, https://s3.eu-west-1.amazonaws.com/logs/a%20b/c",
+    "'', my.logs, false, https://s3.eu-west-1.amazonaws.com/my.logs/a%20b/c",
+    "'', My_Logs, '', https://s3.eu-west-1.amazonaws.com/My_Logs/a%20b/c",
+    "http://minio:9000/, my.logs, '', http://my.logs.minio:9000/a%20b/c",
+    "http://my_minio:80/s3, logs, true, http://my_minio/s3/logs/a%20b/c",
+    "http://[::1]:9000, logs, false, http://[::1]:9000/logs/a%20b/c"
+  })
+  void addressesTheBucketByHostWhereItCan(
+      String endpoint, String bucket, String pathStyle, String expected) {
+    fixture.keys.putAll(
+        Map.of(
+            "s3.endpoint.url",
+            endpoint,
+            "s3.bucket.name",
+            bucket,
+            "s3.path.style.access.enabled",
+            pathStyle));
+    HttpUrl url = fixture.config().url("a b/c", Map.of());
+    assertEquals(expected, url + url.target());
+  }
+
+  @Test
+  void usesTheJvmsProxyForAVirtualHost() throws IOException {
+    fixture.keys.put("s3.endpoint.url", "http://localhost:" + s3.port());
+    ProxySelector before = ProxySelector.getDefault();
+    ProxySelector.setDefault(
+        ProxySelector.of(new InetSocketAddress(InetAddress.getLoopbackAddress(), s3.port())));
+    try {
+      s3.respond(response(200, "<ListBucketResult/>"));
+      assertEquals(List.of(), fixture.open().list("a"));
+    } finally {
+      ProxySelector.setDefault(before);
+    }
+    String host = "logs.localhost:" + s3.port();
+    assertEquals(List.of("GET http://" + host + "/?list-type=2&prefix=a"), s3.lines());
+    assertEquals(host, s3.seen.get(0).header("host"));
+  }
+
+  @Test
+  void uploadHasASignedChecksumAndItsStorageClass() throws IOException {
+    s3.respond(OK, OK);
+    fixture.keys.put("s3.storage.class", "STANDARD_IA");
+    fixture.open().put("k", "123456789".getBytes(UTF_8), NONE);
+    fixture.keys.put("s3.legacy.md5.plugin.enabled", "true");
+    fixture.open().put("k", "abc".getBytes(UTF_8), NONE);
+
+    // These are the algorithms' check values, cbf43926 and 900150983cd24fb0d6963f7d28e17f72.
+    assertEquals("y/Q5Jg==", s3.seen.get(0).header("x-amz-checksum-crc32"));
+    assertEquals("kAFQmDzST7DWlj99KOF/cg==", s3.seen.get(1).header("content-md5"));
+    assertTrue(s3.seen.get(0).header("authorization").contains("x-amz-checksum-crc32;"));
+    assertEquals("STANDARD_IA", s3.seen.get(0).header("x-amz-storage-class"));
+    assertEquals("", s3.seen.get(1).header("x-amz-checksum-crc32"));
+  }
+
+  @Test
+  void retriesTransientErrorsOnOneConnectionAndChargesTheQuotaOnce() throws IOException {
+    s3.respond(
+        error(500, "InternalError"),
+        error(503, "SlowDown"),
+        error(400, "RequestTimeout"),
+        error(400, "BadDigest"),
+        response(502, "<html>"),
+        OK);
+    AtomicLong acquired = new AtomicLong();
+
+    fixture.open().put("k", "abc".getBytes(UTF_8), acquired::addAndGet);
+
+    assertEquals(Collections.nCopies(6, "abc"), s3.seen.stream().map(Seen::body).toList());
+    assertEquals(1, s3.connections.size());
+    assertEquals(3, acquired.get());
+  }
+
+  @Test
+  void givesUpAfterSixAttempts() {
+    s3.respond(Collections.nCopies(7, error(503, "SlowDown")).toArray(String[]::new));
+    assertEquals(
+        "Cannot read k in s3://logs at "
+            + s3.url()
+            + ": SlowDown: Text (HTTP 503), after 6 attempts",
+        assertFails("", () -> fixture.open().get("k", 1)));
+    assertEquals(6, s3.seen.size());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "403, AccessDenied, AccessDenied: [hidden] was wrong (HTTP 403)",
+    "404, NoSuchBucket, s3.bucket.name",
+    "404, '', (HTTP 404)",
+    "301, PermanentRedirect, s3.region to us-west-2",
+    "403, RequestTimeTooSkewed, Correct this host's clock",
+    "501, NotImplemented, NotImplemented"
+  })
+  void reportsOtherErrorsAtOnce(int status, String code, String message) {
+    String body = "<Error><Code>" + code + "</Code><Message>hunter2 was\nwrong</Message></Error>";
+    s3.respond(response(status, body, "x-amz-bucket-region: us-west-2"));
+    assertFails(message, () -> fixture.open().get("k", 1));
+    assertEquals(1, s3.seen.size());
+  }
+
+  @Test
+  void rangeResumesAfterAShortBodyAndTakesNoWrongBytes() throws IOException {
+    s3.respond(
+        head(206, 6, "Content-Range: bytes 2-7/10", "ETag: a") + "cd" + CLOSE,
+        response(206, "XXXX", "Content-Range: bytes 0-3/10", "ETag: a"),
+        response(206, "XXXX", "ETag: a"),
+        response(206, "XXXXX", "Content-Range: bytes 4-7/10", "ETag: a"),
+        "HTTP/1.1 206 X\r\nContent-Range: bytes 4-7/10\r\nETag: a\r\n\r\ne" + CLOSE,
+        response(206, "fgh", "Content-Range: bytes 5-7/10", "ETag: a"));
+    ByteBuffer buffer = ByteBuffer.allocate(6);
+
+    fixture.open().read("k", 2, buffer);
+
+    assertEquals("cdefgh", new String(buffer.array(), UTF_8));
+    assertEquals("bytes=5-7", s3.seen.get(5).header("range"));
+  }
+
+  @Test
+  void rangeFailsIfTheObjectChangesOrTheServerIgnoresIt() {
+    Executable read = () -> fixture.open().read("k", 2, ByteBuffer.allocate(2));
+    s3.respond(
+        head(206, 2, "Content-Range: bytes 2-3/9", "ETag: a") + "c" + CLOSE,
+        response(206, "X", "Content-Range: bytes 3-3/9", "ETag: b"),
+        response(200, "abcd"),
+        response(200, "abc"));
+    assertFails("replaced during the read", read);
+    assertFails("ignored the Range header", read);
+    assertThrows(EOFException.class, read);
+  }
+
+  @Test
+  void wholeObjectIsNeverShort() throws IOException {
+    String chunked = "HTTP/1.1 200 X\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n";
+    s3.respond(
+        head(200, 3) + "ab" + CLOSE,
+        chunked + CLOSE,
+        "HTTP/1.1 200 X\r\n\r\nab" + CLOSE,
+        "SSH-2.0\r\n" + CLOSE,
+        "HTTP/1.1 100 Continue\r\n\r\n" + chunked + "1\r\nc\r\n0\r\n\r\n");
+    assertEquals("abc", new String(fixture.open().get("k", 3), UTF_8));
+  }
+
+  @Test
+  void completionIsRetriedAfterAnErrorInsideA200() throws IOException {
+    s3.respond(
+        CREATED,
+        PART,
+        PART,
+        response(200, "\n  <?xml version=\"1.0\"?><Error><Code>InternalError</Code></Error>"),
+        response(200, "<?xml version=\"1.0\"?>\n  "),
+        response(200, "<CompleteMultipartUploadResult/>"));
+
+    putTwoParts();
+
+    assertEquals(Collections.nCopies(3, "POST /logs/k?uploadId=U"), s3.lines().subList(3, 6));
+    assertEquals("CRC32", s3.seen.get(0).header("x-amz-checksum-algorithm"));
+    // d202ef8d is the CRC-32 of one zero byte.
+    String last = "<Part><ChecksumCRC32>0gLvjQ==</ChecksumCRC32><ETag>\"e\"</ETag><PartNumber>2<";
+    assertTrue(s3.seen.get(5).body().contains(last), s3.seen.get(5).body());
+  }
+
+  @Test
+  void retriedCompletionCountsOnlyIfTheObjectIsFromThisUpload() throws IOException {
+    String gone = error(404, "NoSuchUpload");
+    s3.respond(
+        CREATED, PART, PART, CLOSE, gone, response(206, "x", "x-amz-meta-upload: older"), gone);
+    assertFails("NoSuchUpload", this::putTwoParts);
+
+    s3.seen.clear();
+    s3.respond(CREATED, PART, PART, CLOSE, gone);
+    fixture
+        .open()
+        .put(
+            "k",
+            TWO_PARTS,
+            bytes -> {
+              if (bytes == 1) {
+                s3.respond(
+                    response(
+                        206,
+                        "x",
+                        "x-amz-meta-upload: " + s3.seen.get(0).header("x-amz-meta-upload")));
+              }
+            });
+    assertEquals("GET /logs/k", s3.lines().get(5));
+  }
+
+  @Test
+  void failedUploadIsAbortedAndReportsARefusalThatCameBeforeTheEndOfItsBody() {
+    s3.respond(CREATED, EARLY + error(403, "AccessDenied") + CLOSE, response(204, ""));
+    assertFails("AccessDenied", this::putTwoParts);
+    assertEquals(
+        List.of(
+            "POST /logs/k?uploads=",
+            "PUT /logs/k?partNumber=1&uploadId=U",
+            "DELETE /logs/k?uploadId=U"),
+        s3.lines());
+  }
+
+  private void putTwoParts() throws IOException {
+    fixture.keys.put("s3.multipart.upload.part.size", "5242880");
+    fixture.open().put("k", TWO_PARTS, NONE);
+  }
+
+  @Test
+  void deletesInBatchesAndChecksEachKeysResult() throws IOException {
+    String failed = "<DeleteResult><Error><Key>1</Key><Code>%s</Code></Error></DeleteResult>";
+    s3.respond(
+        response(200, failed.formatted("InternalError")),
+        response(200, failed.formatted("NoSuchKey")),
+        response(200, "<DeleteResult/>"),
+        response(200, failed.formatted("AccessDenied")));
+    S3Store store = fixture.open();
+
+    store.delete(IntStream.rangeClosed(0, 1000).mapToObj(i -> i + "&").toList());
+
+    Seen last = s3.seen.get(2);
+    assertTrue(last.body().endsWith("</Quiet><Object><Key>1000&amp;</Key></Object></Delete>"));
+    assertEquals(Payload.of(last.body()).md5(), last.header("content-md5"));
+    assertEquals(Signer.sha256(last.body()), last.header("x-amz-content-sha256"));
+    assertFails("AccessDenied", () -> store.delete(List.of("1")));
+  }
+
+  @Test
+  void readsEveryPageOfAListingButNoPageTwice() throws IOException {
+    String page =
+        "<ListBucketResult><IsTruncated>%s</IsTruncated><NextContinuationToken>t=</NextContinuationToken>"
+            + "<Contents><Key>%s</Key></Contents></ListBucketResult>";
+    String more = response(200, page.formatted(true, "a&amp;1"));
+    s3.respond(more, response(200, page.formatted(false, "a2")), more, more);
+    S3Store store = fixture.open();
+
+    assertEquals(List.of("a&1", "a2"), store.list("a"));
+    assertEquals("GET /logs?continuation-token=t%3D&list-type=2&prefix=a", s3.lines().get(1));
+    assertFails("repeats a page", () -> store.list("a"));
+  }
+
+  @Test
+  void abortsTheUploadsOfEveryPageAndToleratesAPolicyThatDeniesListing() throws IOException {
+    String page =
+        "<ListMultipartUploadsResult><IsTruncated>%s</IsTruncated><NextKeyMarker>a1</NextKeyMarker>"
+            + "<NextUploadIdMarker>U</NextUploadIdMarker><Upload><Key>%s</Key><UploadId>U</UploadId></Upload>"
+            + "<Upload><Key>b</Key><UploadId>V</UploadId></Upload></ListMultipartUploadsResult>";
+    s3.respond(
+        response(200, page.formatted(true, "a1")),
+        response(200, page.formatted(false, "a2")),
+        error(404, "NoSuchUpload"),
+        response(204, ""),
+        error(403, "AccessDenied"));
+    S3Store store = fixture.open();
+
+    assertEquals(2, store.abortUploads("a"));
+    assertEquals(
+        List.of(
+            "GET /logs?key-marker=a1&prefix=a&upload-id-marker=U&uploads=",
+            "DELETE /logs/a1?uploadId=U",
+            "DELETE /logs/a2?uploadId=U"),
+        s3.lines().subList(1, 4));
+    assertEquals(0, store.abortUploads("a"));
+  }
+
+  @Test
+  void xmlHasNoEntitiesAndNoGreatDepth() throws IOException {
+    Path file = Files.writeString(directory.resolve("text"), "text");
+    for (String entity : List.of("\"text\"", "SYSTEM \"" + file.toUri() + "\"")) {
+      assertFails(
+          "not valid XML", () -> Xml.parse("<!DOCTYPE a [<!ENTITY e " + entity + ">]><a>&e;</a>"));
+    }
+    assertFails("not valid XML", () -> Xml.parse("<a>".repeat(20) + "</a>".repeat(20)));
+  }
+
+  @Test
+  void stalledUploadAndStalledBodyEndAtTheCallsDeadline() throws IOException {
+    fixture.keys.put("s3.api.call.timeout", "100");
+    S3Store store = fixture.open();
+    s3.respond(Collections.nCopies(12, EARLY + head(200, 2) + "a").toArray(String[]::new));
+    try (FileChannel file = largeFile()) {
+      assertFails(
+          "no time left of rsm.config.storage.s3.api.call.timeout",
+          () -> store.put("k", file, 0, file.size(), NONE));
+    }
+    assertFails("no complete response in", () -> store.get("k", 2));
+  }
+
+  @Test
+  void uploadFromAFileThatIsClosedMeanwhileIsNotRetried() throws Exception {
+    S3Store store = fixture.open();
+    CompletableFuture<String> put;
+    try (FileChannel file = largeFile()) {
+      put = blocked(EARLY, () -> store.put("k", file, 0, file.size(), NONE));
+    }
+    assertTrue(put.get(30, SECONDS).endsWith("the local file was closed"));
+  }
+
+  @Test
+  void withoutATimeoutKeyAStalledAttemptIsRetried() {
+    fixture.timing = new S3Client.Timing(new RetryBackoff(1, 1), 20, 60_000);
+    s3.respond(Collections.nCopies(6, head(200, 2) + "a").toArray(String[]::new));
+    assertFails(
+        "nothing sent or received for 20 ms, after 6 attempts", () -> fixture.open().get("k", 2));
+  }
+
+  @Test
+  void closeEndsAnUploadADownloadAndABackoff() throws Exception {
+    fixture.timing = new S3Client.Timing(new RetryBackoff(1L << 40, 1L << 40), 60_000, 60_000);
+    fixture.keys.put("s3.api.call.timeout", Long.toString(Long.MAX_VALUE));
+    S3Store store = fixture.open();
+    try (FileChannel file = largeFile()) {
+      List<CompletableFuture<String>> calls =
+          List.of(
+              blocked(EARLY, () -> store.put("k", file, 0, file.size(), NONE)),
+              blocked(head(200, 2) + "a", () -> store.get("k", 2)),
+              blocked(error(500, "InternalError"), () -> store.list("k")));
+
+      store.close();
+
+      for (CompletableFuture<String> call : calls) {
+        assertTrue(call.get(30, SECONDS).endsWith("the store is closed"));
+      }
+      assertTrue(file.isOpen());
+    }
+  }
+
+  private CompletableFuture<String> blocked(String response, Executable call)
+      throws InterruptedException {
+    s3.respond(response);
+    CompletableFuture<String> message =
+        CompletableFuture.supplyAsync(
+            () -> assertFails("", call), task -> new Thread(task).start());
+    s3.arrivals.acquire();
+    assertFalse(message.isDone());
+    return message;
+  }
+
+  /** Returns a file that is one part, and larger than a connection's buffers. */
+  private FileChannel largeFile() throws IOException {
+    FileChannel file =
+        FileChannel.open(
+            directory.resolve("large"),
+            StandardOpenOption.CREATE,
+            StandardOpenOption.READ,
+            StandardOpenOption.WRITE);
+    file.write(ByteBuffer.allocate(1), 16 << 20);
+    return file;
+  }
+
+  @Test
+  @Tag("slow")
+  void checksTheCertificateUnlessToldNotTo() throws Exception {
+    char[] password = TestKeyStoreGenerator.PASSWORD.toCharArray();
+    Path keys = TestKeyStoreGenerator.make(directory.resolve("keys.p12"), "CN=s3", "ip:127.0.0.1");
+    KeyManagerFactory managers = KeyManagerFactory.getInstance("PKIX");
+    managers.init(KeyStore.getInstance(keys.toFile(), password), password);
+    SSLContext tls = SSLContext.getInstance("TLS");
+    tls.init(managers.getKeyManagers(), null, null);
+    String text = "0123456789".repeat(60_000);
+    try (ScriptedServer server =
+            new ScriptedServer(
+                tls.getServerSocketFactory()
+                    .createServerSocket(0, 9, InetAddress.getLoopbackAddress()));
+        FileChannel file = FileChannel.open(Files.writeString(directory.resolve("text"), text))) {
+      fixture.keys.put("s3.endpoint.url", "https://127.0.0.1:" + server.port());
+      assertFails("the server's certificate is not accepted", () -> fixture.open().get("k", 1));
+      assertEquals(1, server.connections.size());
+
+      fixture.keys.put("aws.certificate.check.enabled", "false");
+      fixture.timing = new S3Client.Timing(new RetryBackoff(1, 1), 1_000, 60_000);
+      S3Store store = fixture.open();
+      server.respond(OK, head(200, 2) + "a", response(200, text));
+      store.put("k", file, 1, text.length() - 1, NONE);
+      assertEquals(text.substring(1), server.seen.get(0).body());
+      assertEquals(text, new String(store.get("k", text.length()), UTF_8));
+    }
+  }
+}
