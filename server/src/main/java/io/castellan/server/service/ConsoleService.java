@@ -266,6 +266,18 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   }
 
   @Override
+  public @Nullable String tieringProblem() {
+    KafkaBroker broker = runningBroker.get();
+    return broker == null ? null : broker.tieringProblem();
+  }
+
+  @Override
+  public @Nullable Long remoteBytes(String topic, int partition) {
+    KafkaBroker broker = runningBroker.get();
+    return broker == null ? null : broker.remoteBytes(topic, partition);
+  }
+
+  @Override
   public String nodeName() {
     KafkaBroker broker = runningBroker.get();
     return broker == null ? "this node" : "broker " + broker.lifecycle().metadataCache().brokerId();

@@ -22,6 +22,7 @@ import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.LogManager;
+import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.security.KafkaAclSnapshot;
@@ -474,6 +475,13 @@ public final class KafkaBroker implements AutoCloseable {
    */
   public @Nullable String tieringProblem() {
     return remoteLogs == null ? null : remoteLogs.problem();
+  }
+
+  /** Returns a hosted partition's size in remote storage, or null. Callable from any thread. */
+  public @Nullable Long remoteBytes(String topic, int partition) {
+    PartitionHandle hosted =
+        dataLayers == null ? null : dataLayers.storage.partitions().find(topic, partition);
+    return remoteLogs == null || hosted == null ? null : remoteLogs.remoteBytes(hosted);
   }
 
   /** Returns the broker's metrics. */
