@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.broker;
 
+import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -51,10 +52,12 @@ class MetricNamesTest {
   private SingleBrokerTestCluster cluster;
   private MetricsTestWorkload workload;
   private MetricsSnapshot kraftMetrics;
+  private MetricsSnapshot tieredMetrics;
 
   @BeforeAll
   void startCluster(@TempDir Path dir) throws Exception {
     kraftMetrics = readKraftMetrics(dir.resolve("kraft"));
+    tieredMetrics = readTieredMetrics(Files.createDirectory(dir.resolve("tiered")));
     System.setProperty(PrometheusAddress.PORT_PROPERTY, "0");
     System.setProperty(PrometheusAddress.HOST_PROPERTY, "127.0.0.1");
     try {
@@ -93,6 +96,21 @@ class MetricNamesTest {
             onFailure,
             () -> {})) {
       return broker.metrics().read().join();
+    }
+  }
+
+  private static MetricsSnapshot readTieredMetrics(Path dir) throws Exception {
+    try (SingleBrokerTestCluster tiered =
+        new SingleBrokerTestCluster(dir, TieredStorageTest.config(dir))) {
+      tiered.logCluster().createTopic("t", 1, 1, Map.of("remote.storage.enable", "true")).join();
+      await(
+          () ->
+              tiered.brokerMetrics().read().join().families().stream()
+                  .anyMatch(
+                      family ->
+                          family.descriptor().name().equals("RetentionSizeInPercent")
+                              && !family.samples().isEmpty()));
+      return tiered.brokerMetrics().read().join();
     }
   }
 
@@ -151,6 +169,7 @@ class MetricNamesTest {
         MetricsDocumentationGenerator.render(
             cluster.brokerMetrics().read().join(),
             kraftMetrics,
+            tieredMetrics,
             cluster.zooKeeperMetrics().read().join());
     if (Boolean.getBoolean(UPDATE)) {
       Files.writeString(PAGE, page);

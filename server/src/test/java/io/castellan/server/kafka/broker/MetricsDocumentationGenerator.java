@@ -20,7 +20,11 @@ import java.util.TreeSet;
 final class MetricsDocumentationGenerator {
   private MetricsDocumentationGenerator() {}
 
-  static String render(MetricsSnapshot broker, MetricsSnapshot kraft, MetricsSnapshot zooKeeper) {
+  static String render(
+      MetricsSnapshot broker,
+      MetricsSnapshot kraft,
+      MetricsSnapshot tiered,
+      MetricsSnapshot zooKeeper) {
     StringBuilder page =
         new StringBuilder(
             """
@@ -40,6 +44,10 @@ final class MetricsDocumentationGenerator {
     broker.families().forEach(family -> shared.add(key(family)));
     appendKafka(
         page, kraft.families().stream().filter(family -> !shared.contains(key(family))).toList());
+    page.append(
+        "\n## Tiered storage\n\nA broker with [tiered storage](tiered-storage.md) has these in addition.\n");
+    appendKafka(
+        page, tiered.families().stream().filter(family -> !shared.contains(key(family))).toList());
     appendZooKeeper(page, zooKeeper);
     return page.toString();
   }

@@ -72,7 +72,7 @@ class TieredStorageTest {
     cluster.close();
   }
 
-  private static Map<String, String> config(Path store) {
+  static Map<String, String> config(Path store) {
     Map<String, String> config = new HashMap<>();
     config.put("remote.log.storage.system.enable", "true");
     config.put("remote.log.storage.manager.class.name", PLUGIN + "RemoteStorageManager");

@@ -7,6 +7,7 @@ import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.metrics.PerEntityMetrics;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,12 @@ import org.jspecify.annotations.Nullable;
 public final class BrokerTopicStats {
   private final BrokerTopicMetrics allTopics = new BrokerTopicMetrics(null, null);
   private final Map<String, BrokerTopicMetrics> topics = new ConcurrentHashMap<>();
+
+  /** The requests that wait for tiered storage, and the fetches among them that gave up. */
+  public final LongAdder remoteFetches = new LongAdder();
+
+  public final LongAdder remoteSearches = new LongAdder();
+  public final LongAdder expiredRemoteFetches = new LongAdder();
 
   BrokerTopicStats() {}
 

@@ -50,6 +50,15 @@ public final class PartitionLogFixture implements AutoCloseable {
   }
 
   /** Recovers the log in a directory left by a crash. */
+  /** Opens or creates the log of a tiered topic. */
+  public static PartitionLogFixture tiered(
+      Path root, PartitionLogRecovery.CheckpointState checkpoints) throws IOException {
+    return new PartitionLogFixture(
+        Files.createDirectories(root.resolve(PARTITION.toString())),
+        LogConfigFixtures.tiered(Map.of("local.retention.bytes", "0")),
+        checkpoints);
+  }
+
   static PartitionLogFixture recover(Path root, PartitionLogRecovery.CheckpointState checkpoints) {
     return new PartitionLogFixture(root.resolve(PARTITION.toString()), config(), checkpoints);
   }

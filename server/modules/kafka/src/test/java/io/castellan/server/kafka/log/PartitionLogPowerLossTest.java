@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
+import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
 import io.castellan.server.simulation.files.FaultyDisk;
 import io.castellan.server.simulation.files.PostCrashDiskStateGenerator;
 import io.netty.buffer.ByteBuf;
@@ -15,8 +16,11 @@ import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -98,6 +102,54 @@ class PartitionLogPowerLossTest {
         }
       }
     }
+  }
+
+  @Test
+  void restartAfterRemoteRecordsIsAllOrNothing() throws Exception {
+    LogPrefix prefix;
+    try (PartitionLogFixture leader = PartitionLogFixture.create(root.resolve("leader"))) {
+      leader.append(PartitionLogFixture.batch(PartitionLogFixture.NOW, "a", "b"), 1);
+      leader.append(PartitionLogFixture.producerBatch(7, 0, 0, true, "open"), 4);
+      leader.log.roll(PartitionLogFixture.NOW);
+      prefix =
+          new LogPrefix(
+              3,
+              leader.log.view().leaderEpochs(),
+              Objects.requireNonNull(ProducerStateSnapshotFile.content(leader.directory, 3)));
+    }
+    try (PartitionLogFixture follower =
+        PartitionLogFixture.tiered(disk.root(), PartitionLogRecovery.CheckpointState.NONE)) {
+      follower.log.restartAfter(prefix, 0, PartitionLogFixture.NOW);
+      assertEquals(2, follower.log.view().lastStableOffset());
+      follower.log.flush();
+    }
+
+    PostCrashDiskStateGenerator replay = new PostCrashDiskStateGenerator(disk.journal());
+    Random seeds = new Random(1);
+    Set<Long> endOffsets = new HashSet<>();
+    for (int crashPoint = 1; crashPoint <= replay.end(); crashPoint++) {
+      replay.advanceTo(crashPoint);
+      for (int attempt = 0; attempt < 5; attempt++) {
+        Path left = Files.createDirectory(root.resolve("left-" + crashPoint + "-" + attempt));
+        replay.afterPowerLoss(seeds.nextLong(), left);
+        try (PartitionLogFixture after =
+            PartitionLogFixture.tiered(
+                left, new PartitionLogRecovery.CheckpointState(false, true, -1, 0, -1, -1))) {
+          LogView view = after.log.view();
+          endOffsets.add(view.logEndOffset());
+          assertEquals(0, view.logStartOffset());
+          assertEquals(
+              view.logEndOffset() == 0 ? List.of() : prefix.epochs(),
+              view.leaderEpochs(),
+              "crash point " + crashPoint);
+          assertEquals(
+              view.logEndOffset() > 0,
+              after.log.openTransaction(7) != null,
+              "crash point " + crashPoint);
+        }
+      }
+    }
+    assertEquals(Set.of(0L, 3L), endOffsets);
   }
 
   private static void abortTransaction(PartitionLogFixture test) {

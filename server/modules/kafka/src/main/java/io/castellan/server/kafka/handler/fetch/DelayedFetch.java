@@ -6,6 +6,7 @@ import io.castellan.server.kafka.handler.LocalPartitionLookup;
 import io.castellan.server.kafka.log.LogReadResult;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.BrokerTopicStats;
 import io.castellan.server.kafka.partition.DelayedFetchTrigger;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.netty.util.concurrent.ScheduledFuture;
@@ -32,7 +33,12 @@ final class DelayedFetch {
   private final KafkaRequestResponder<Fetch.Response> responder;
   private final CatchUpFetchThrottler backfillScheduler;
   private final int maxBytes;
-  private final LongAdder delayedCount;
+  private final LongAdder localCount;
+  private final BrokerTopicStats stats;
+
+  /** The count that includes this fetch while it waits. */
+  private LongAdder delayedCount;
+
   private final int minBytes;
   private final FetchParams params;
   private long deadlineNanos;
@@ -56,7 +62,9 @@ final class DelayedFetch {
     this.fetchContext = fetchContext;
     this.responder = responder;
     this.backfillScheduler = handler.backfillScheduler(context.eventLoop());
-    this.delayedCount = handler.delayedCount();
+    this.localCount = handler.delayedCount();
+    this.stats = handler.stats();
+    this.delayedCount = localCount;
     this.params = FetchParams.of(request, context.version(), handler.throttle());
     this.maxBytes =
         Math.min(
@@ -135,6 +143,9 @@ final class DelayedFetch {
    * fetches again after the throttle time.
    */
   private void send(FetchRequestLogReader attempt) {
+    if (attempt.pendingDownloads() != null && remainingNanos() <= 0) {
+      stats.expiredRemoteFetches.increment();
+    }
     if (params.replica() == null
         && context.recordQuotaUsage(QUOTA_KEY, (double) attempt.bytes()) > 0) {
       context
@@ -213,6 +224,8 @@ final class DelayedFetch {
             attempt.watches(),
             () -> context.eventLoop().execute(this::onWoken));
     trigger = newTrigger;
+    LogReadResult.Pending downloads = attempt.pendingDownloads();
+    delayedCount = downloads == null ? localCount : stats.remoteFetches;
     delayedCount.increment();
     timer = context.eventLoop().schedule(newTrigger::wake, remainingNanos(), TimeUnit.NANOSECONDS);
     context.closeHooks().add(onClosed);
@@ -221,7 +234,6 @@ final class DelayedFetch {
       newTrigger.start();
     }
     context.closeHooks().addInputClosedHook(onInputClosed);
-    LogReadResult.Pending downloads = attempt.pendingDownloads();
     if (downloads != null) {
       var unused = downloads.retry().thenRun(newTrigger::wake);
     }

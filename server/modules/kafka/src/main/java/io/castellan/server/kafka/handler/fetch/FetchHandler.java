@@ -8,6 +8,7 @@ import io.castellan.server.kafka.handler.LocalPartitionLookup;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
+import io.castellan.server.kafka.partition.BrokerTopicStats;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
@@ -121,12 +122,23 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
         cache.metric("NumIncrementalFetchPartitionsCached", "Partitions in all fetch sessions"),
         () -> (long) sessions.partitionCount());
 
-    // Delayed Fetch and delayed Produce requests use the same purgatory metric names with different
-    // labels, so both are registered here.
+    // All delayed requests use the same purgatory metric names with different labels, so they are
+    // registered here.
     Map<String, IntSupplier> delayed =
         Map.of(
-            "Fetch", () -> Math.max(0, delayedCount.intValue()),
-            "Produce", () -> registry.all().mapToInt(PartitionHandle::delayedProduceCount).sum());
+            "Fetch",
+            () -> Math.max(0, delayedCount.intValue()),
+            "Produce",
+            () -> registry.all().mapToInt(PartitionHandle::delayedProduceCount).sum(),
+            "RemoteFetch",
+            () -> Math.max(0, stats().remoteFetches.intValue()),
+            "RemoteListOffsets",
+            () -> Math.max(0, stats().remoteSearches.intValue()));
+    metrics.counter(
+        new MBeanNamePrefix("kafka.server", "DelayedRemoteFetchMetrics")
+            .metric("ExpiresPerSec", "Fetches that stopped waiting for tiered storage"),
+        "requests",
+        stats().expiredRemoteFetches::sum);
     MBeanNamePrefix purgatory = new MBeanNamePrefix("kafka.server", "DelayedOperationPurgatory");
     PerEntityMetrics<String> operations =
         metrics.forEach(
@@ -134,7 +146,7 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
     for (String name : List.of("PurgatorySize", "NumDelayedOperations")) {
       operations.gauge(
           purgatory.metric(
-              name, "Fetches that wait for records, and appends that wait for followers"),
+              name, "Requests that wait for records, for followers or for tiered storage"),
           operation -> Objects.requireNonNull(delayed.get(operation)).getAsInt());
     }
   }
@@ -142,6 +154,10 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
   /** Returns the number of fetches that wait for records. */
   LongAdder delayedCount() {
     return delayedCount;
+  }
+
+  BrokerTopicStats stats() {
+    return registry.topicStats();
   }
 
   LocalPartitionLookup partitions() {

@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -55,6 +56,7 @@ public final class ListOffsetsHandler
 
   private final LocalPartitionLookup partitions;
   private final Clock clock;
+  private final LongAdder remoteSearches;
 
   /**
    * Creates the handler.
@@ -66,6 +68,7 @@ public final class ListOffsetsHandler
       HostedPartitionRegistry registry, ClusterMetadataLookup cluster, Clock clock) {
     this.partitions = new LocalPartitionLookup(registry, cluster);
     this.clock = clock;
+    this.remoteSearches = registry.topicStats().remoteSearches;
   }
 
   @Override
@@ -217,8 +220,14 @@ public final class ListOffsetsHandler
                 -1,
                 -1));
       }
-      return OffsetLookup.find(
-              view, requested.timestamp(), isolation, role.leaderEpoch(), request.timeoutMs())
+      CompletableFuture<TimestampAndOffset> lookup =
+          OffsetLookup.find(
+              view, requested.timestamp(), isolation, role.leaderEpoch(), request.timeoutMs());
+      if (!lookup.isDone()) {
+        remoteSearches.increment();
+        var unused = lookup.whenComplete((offset, failure) -> remoteSearches.decrement());
+      }
+      return lookup
           .thenApply(offset -> result(context.version(), requested, view, isolation, offset))
           .exceptionally(
               failure ->
