@@ -262,6 +262,33 @@ class TieredStorageTest {
   }
 
   @Test
+  @Tag("slow")
+  void keepsAnUploadThatTakesManyTaskIntervals(@TempDir Path dir) throws Exception {
+    Path objects = Files.createDirectory(dir.resolve("store"));
+    Map<String, String> config = config(objects);
+    config.put("remote.log.manager.task.interval.ms", "1");
+    config.put("remote.log.manager.copy.max.bytes.per.second", "700");
+    try (SingleBrokerTestCluster own = new SingleBrokerTestCluster(dir, config);
+        Admin ownAdmin = Admin.create(Map.of("bootstrap.servers", own.bootstrap()));
+        KafkaProducer<String, String> ownProducer =
+            new KafkaProducer<>(
+                Map.of("bootstrap.servers", own.bootstrap()),
+                new StringSerializer(),
+                new StringSerializer())) {
+      TopicPartition partition = new TopicPartition("t", 0);
+      ownAdmin.createTopics(List.of(tiered("t"))).all().get();
+      for (int i = 0; i < 2; i++) {
+        ownProducer.send(new ProducerRecord<>("t", PADDING)).get();
+      }
+
+      await(() -> offset(ownAdmin, partition, OffsetSpec.earliestLocal()) == 1);
+
+      assertEquals(0, offset(ownAdmin, partition, OffsetSpec.forTimestamp(0)));
+      assertEquals(3, files(objects).size());
+    }
+  }
+
+  @Test
   void refusesToEndTieringInZooKeeperMode() throws Exception {
     TopicPartition partition = create("refusals");
     for (List<String> change :

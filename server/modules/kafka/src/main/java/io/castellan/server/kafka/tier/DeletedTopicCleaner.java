@@ -127,11 +127,8 @@ final class DeletedTopicCleaner {
   private void purge(RemotePartition partition) throws IOException {
     List<RemoteSegment> segments = context.currentSegments(partition).all();
     context.update(segments, RemoteSegment.State.DELETE_STARTED);
-    context.storage.deleteAll(partition);
     for (RemoteSegment segment : segments) {
-      if (segment.customMetadata() != null) {
-        context.storage.delete(segment); // It may be under an earlier prefix.
-      }
+      context.storage.delete(segment);
     }
     context.update(segments, RemoteSegment.State.DELETE_FINISHED);
     if (!segments.isEmpty()) {
@@ -141,5 +138,7 @@ final class DeletedTopicCleaner {
           partition,
           segments.size());
     }
+    // This comes last, because it needs a permission that Aiven's plug-in does not.
+    context.storage.deleteAll(partition);
   }
 }

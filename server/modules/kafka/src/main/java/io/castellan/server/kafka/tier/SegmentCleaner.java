@@ -23,9 +23,6 @@ import org.slf4j.LoggerFactory;
 final class SegmentCleaner implements LeaderTask.Work {
   private static final Logger log = LoggerFactory.getLogger(SegmentCleaner.class);
 
-  /** After this many task intervals, another leader's upload is taken to be abandoned. */
-  private static final int ABANDONED_INTERVALS = 20;
-
   private static final long MAX_SWEEP_DELAY_MS = TimeUnit.DAYS.toMillis(1);
 
   /** The most segments that one run deletes, so that other partitions get their turn. */
@@ -66,6 +63,9 @@ final class SegmentCleaner implements LeaderTask.Work {
       applyRetention(config, leaderEpoch);
     }
     boolean hasMore = deleteUnneeded(leaderEpoch);
+    if (config.tiering().copies()) {
+      rollPastUnfinishedUpload(leaderEpoch);
+    }
     if (!hasMore) {
       checkStore(leaderEpoch);
     }
@@ -122,12 +122,11 @@ final class SegmentCleaner implements LeaderTask.Work {
       Lineage lineage = partition.lineage();
       List<RemoteSegment> unneeded =
           lineage.segments().all().stream()
-              .filter(segment -> !partition.isCopying(segment))
               .filter(
                   segment ->
                       deletesAll
                           || RemoteUsage.isExpired(segment, lineage.view())
-                          || isAbandoned(segment, lineage))
+                          || isRedundantUpload(segment, lineage))
               .limit(MAX_DELETIONS)
               .toList();
       for (RemoteSegment segment : unneeded) {
@@ -147,15 +146,32 @@ final class SegmentCleaner implements LeaderTask.Work {
   }
 
   /**
-   * A deposed leader may still finish its upload, and replicas would then delete their copies. So
-   * an upload is left alone until others have made it redundant, or for a long time.
+   * An upload may finish at any moment, even that of a deposed leader, and replicas then delete
+   * their copies. The metadata has no conditional write, so it is deleted only once others have its
+   * offsets.
    */
-  private boolean isAbandoned(RemoteSegment segment, Lineage lineage) {
+  private static boolean isRedundantUpload(RemoteSegment segment, Lineage lineage) {
     return segment.state() == RemoteSegment.State.COPY_STARTED
-        && (segment.endOffset() < lineage.firstPendingOffset()
-            || (context.clock.wallClockMs() - segment.eventTimeMs()) / ABANDONED_INTERVALS
-                > context.intervalMs)
+        && segment.endOffset() < lineage.firstPendingOffset()
         && lineage.firstMissingOffset() < 0;
+  }
+
+  /** Closes the active segment if only its upload can make an earlier leader's upload redundant. */
+  private void rollPastUnfinishedUpload(int leaderEpoch) throws IOException {
+    Lineage lineage = partition.lineage();
+    LogView view = lineage.view();
+    long activeOffset = view.segments()[view.segmentCount() - 1].baseOffset();
+    if (lineage.segments().all().stream()
+        .anyMatch(
+            segment ->
+                segment.state() == RemoteSegment.State.COPY_STARTED
+                    && segment.endOffset() >= activeOffset
+                    && segment.endOffset() < view.logEndOffset())) {
+      context.await(
+          partition
+              .handle()
+              .runAsLeader(leaderEpoch, local -> local.roll(context.clock.wallClockMs())));
+    }
   }
 
   /** Compares the store's objects with the metadata, if a sweep is due or the log has a gap. */
@@ -221,6 +237,11 @@ final class SegmentCleaner implements LeaderTask.Work {
               + (next - 1)
               + ". Restore that topic, or give the records up with kafka-delete-records.sh");
     }
-    advanceStart(next, "already deleted from the store", leaderEpoch);
+    log.warn(
+        "The log starts at records that are no longer in the store, as when it has missed a deletion; raising its start offset partition={} from={} to={}",
+        partition.id().topicPartition(),
+        missing,
+        next);
+    advanceStart(next, "not in the store", leaderEpoch);
   }
 }

@@ -35,18 +35,11 @@ final class SegmentCopier implements LeaderTask.Work {
    * The upload that is running, or that has failed and must be deleted before the next. An outage
    * of the store thus adds one segment to the metadata, however long it lasts.
    */
-  private volatile @Nullable RemoteSegment attempt;
-
-  private volatile boolean copying;
+  private @Nullable RemoteSegment attempt;
 
   SegmentCopier(TierContext context, TieredPartition partition) {
     this.context = context;
     this.partition = partition;
-  }
-
-  boolean isCopying(RemoteSegment segment) {
-    RemoteSegment current = attempt;
-    return copying && current != null && current.id().equals(segment.id());
   }
 
   @Override
@@ -121,7 +114,7 @@ final class SegmentCopier implements LeaderTask.Work {
               RemoteSegment.State.COPY_STARTED,
               data.txnIndex() == null);
       attempt = remote;
-      copying = true;
+
       context.await(context.metadata.add(remote));
       Bytes custom = context.storage.copy(remote, data, context.copyQuota.throttle(isWanted));
       if (custom != null && custom.toByteArray().length > context.maxCustomBytes) {
@@ -150,8 +143,6 @@ final class SegmentCopier implements LeaderTask.Work {
         e.addSuppressed(again);
       }
       throw e;
-    } finally {
-      copying = false;
     }
   }
 

@@ -10,7 +10,6 @@ import io.castellan.server.kafka.log.segment.TimestampAndOffset;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
-import io.castellan.server.kafka.tier.metadata.RemoteSegment;
 import io.castellan.server.kafka.tier.metadata.RemoteSegments;
 import java.io.IOException;
 import java.util.concurrent.CompletableFuture;
@@ -31,7 +30,7 @@ final class TieredPartition implements RemoteLog {
   private final RemotePartition id;
   private final BiConsumer<TieredPartition, Boolean> onClosed;
   private final PendingReads reads;
-  private final SegmentCopier copier;
+
   private final SegmentCleaner cleaner;
   private final LeaderTask copyTask;
   private final LeaderTask cleanupTask;
@@ -49,9 +48,15 @@ final class TieredPartition implements RemoteLog {
     this.id = id;
     this.onClosed = onClosed;
     this.reads = new PendingReads(context, id);
-    this.copier = new SegmentCopier(context, this);
+
     this.cleaner = new SegmentCleaner(context, this);
-    this.copyTask = new LeaderTask(context, this, context.copiers, Problems.Action.UPLOAD, copier);
+    this.copyTask =
+        new LeaderTask(
+            context,
+            this,
+            context.copiers,
+            Problems.Action.UPLOAD,
+            new SegmentCopier(context, this));
     this.cleanupTask =
         new LeaderTask(context, this, context.cleaners, Problems.Action.CLEAN_UP, cleaner);
   }
@@ -108,10 +113,6 @@ final class TieredPartition implements RemoteLog {
             ? lineage(handle.view())
             : null;
     return lineage == null ? RemoteUsage.NONE : RemoteUsage.of(lineage, lineage.spans());
-  }
-
-  boolean isCopying(RemoteSegment segment) {
-    return copier.isCopying(segment);
   }
 
   void sweepSoon() {

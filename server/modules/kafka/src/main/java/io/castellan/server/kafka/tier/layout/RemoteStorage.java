@@ -138,6 +138,7 @@ public final class RemoteStorage implements AutoCloseable {
   private void delete(String stem) throws IOException {
     // In this order, an upload that completes meanwhile leaves nothing either.
     store.abortUploads(stem + ".");
+    store.abortUploads(stem + ObjectKeys.LOG); // MinIO finds an upload only by its whole key.
     store.delete(
         List.of(stem + ObjectKeys.MANIFEST, stem + ObjectKeys.INDEXES, stem + ObjectKeys.LOG));
   }
