@@ -13,15 +13,21 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.kafka.log.LeaderEpochFileCache.Entry;
+import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.kafka.tier.metadata.MetadataConfig;
 import io.castellan.server.kafka.tier.metadata.RemoteLogMetadata;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment.State;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
+import java.lang.reflect.Proxy;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -184,6 +190,56 @@ class RemoteLogMetadataTest {
       assertEquals(List.of(segment(0), segment(10)), all(survivor));
       survivor.close();
     }
+  }
+
+  @Test
+  void loadsAgainAfterTheTopicHasLostRecords() throws Exception {
+    RemoteLogMetadata metadata = open(acrossRestarts(), Map.of("topic.num.partitions", "1"));
+    metadata.watch(PARTITION);
+    done(metadata.add(segment(0)));
+    long size = Files.size(firstSegment(cluster.logDir()));
+    done(metadata.add(segment(10)));
+
+    cluster.restartAsIfKilled(
+        logDir -> {
+          try (FileChannel file =
+              FileChannel.open(firstSegment(logDir), StandardOpenOption.WRITE)) {
+            file.truncate(size);
+          }
+        });
+
+    // This record gets the offset of the lost one.
+    done(metadata.add(segment(20)));
+    assertEquals(List.of(segment(0), segment(20)), all(metadata));
+  }
+
+  private static Path firstSegment(Path logDir) {
+    return SegmentFiles.path(logDir.resolve(TOPIC + "-0"), 0, SegmentFiles.LOG);
+  }
+
+  /** Returns a view that outlives the broker, as that of another broker would. */
+  private static LogCluster acrossRestarts() {
+    LogCluster.Client client =
+        new LogCluster.Client() {
+          @Override
+          public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
+            LogCluster.Client once = cluster.logCluster().client(0);
+            return once.send(call)
+                .orTimeout(5, SECONDS)
+                .whenComplete((result, failure) -> once.close());
+          }
+
+          @Override
+          public void close() {}
+        };
+    return (LogCluster)
+        Proxy.newProxyInstance(
+            LogCluster.class.getClassLoader(),
+            new Class<?>[] {LogCluster.class},
+            (proxy, method, args) ->
+                method.getName().equals("client")
+                    ? client
+                    : method.invoke(cluster.logCluster(), args));
   }
 
   private RemoteLogMetadata open(Map<String, String> overrides) {

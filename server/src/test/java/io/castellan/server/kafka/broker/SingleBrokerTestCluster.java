@@ -32,7 +32,7 @@ final class SingleBrokerTestCluster implements AutoCloseable {
   private final ZooKeeperServer zooKeeper;
   private final int port = FreePorts.free();
   private Path logDir;
-  private KafkaBroker broker;
+  private volatile KafkaBroker broker;
 
   SingleBrokerTestCluster(Path root) throws Exception {
     this(root, Map.of());

@@ -38,9 +38,11 @@ final class MetadataClient implements AutoCloseable {
   /**
    * One partition of a fetch response.
    *
+   * @param leaderEpoch that of the request, which a leader in another epoch refuses
    * @param truncated whether the log lacks the offset, or records that were read before it
    */
-  record Fetched(int partition, ErrorCode error, boolean truncated, byte[] batches) {}
+  record Fetched(
+      int partition, int leaderEpoch, ErrorCode error, boolean truncated, byte[] batches) {}
 
   private final LogCluster cluster;
 
@@ -109,6 +111,8 @@ final class MetadataClient implements AutoCloseable {
             List.of(new Fetch.Request.Topic(TOPIC, Uuid.ZERO, partitions)),
             List.of(),
             "");
+    Map<Integer, Integer> epochs = new HashMap<>();
+    partitions.forEach(each -> epochs.put(each.partition(), each.currentLeaderEpoch()));
     var call =
         KafkaCall.of(request, Fetch.Response.class)
             .versions(VERSION_BY_NAME, VERSION_BY_NAME)
@@ -116,15 +120,16 @@ final class MetadataClient implements AutoCloseable {
                 response ->
                     response.responses().stream()
                         .flatMap(topic -> topic.partitions().stream())
-                        .map(MetadataClient::copy)
+                        .map(data -> copy(data, epochs.getOrDefault(data.partitionIndex(), -1)))
                         .toList());
     return connection(consumers, leader, "consumer").send(call);
   }
 
-  private static Fetched copy(Fetch.Response.PartitionData data) {
+  private static Fetched copy(Fetch.Response.PartitionData data, int leaderEpoch) {
     ErrorCode error = ErrorCode.forCode(data.errorCode());
     return new Fetched(
         data.partitionIndex(),
+        leaderEpoch,
         error,
         error == ErrorCode.OFFSET_OUT_OF_RANGE || data.divergingEpoch().endOffset() >= 0,
         data.records() instanceof BufferedRecords records

@@ -33,6 +33,9 @@ final class PartitionReader {
   /** The leader epoch of the last batch that was applied. */
   private int lastEpoch = -1;
 
+  /** The epoch of the last leader that has confirmed that it has the applied records. */
+  private int confirmedEpoch = -1;
+
   /** The high watermark when reading began. */
   private long initialEnd = Long.MAX_VALUE;
 
@@ -53,6 +56,14 @@ final class PartitionReader {
 
   long position() {
     return position;
+  }
+
+  /**
+   * Returns whether a leader's records before an offset have been applied. A new leader's log may
+   * have other records at these offsets, which only a fetch reveals.
+   */
+  boolean hasReached(long offset, int leaderEpoch) {
+    return position >= offset && (lastEpoch < 0 || confirmedEpoch >= leaderEpoch);
   }
 
   /** Returns what to fetch next, or null if the reader has to wait. */
@@ -93,6 +104,7 @@ final class PartitionReader {
       onFailure(MetadataClient.describe(fetched.error()));
       return;
     }
+    confirmedEpoch = fetched.leaderEpoch();
     long before = position;
     try {
       apply(Unpooled.wrappedBuffer(fetched.batches()));

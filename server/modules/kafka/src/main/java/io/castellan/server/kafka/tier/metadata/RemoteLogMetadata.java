@@ -211,7 +211,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
       creation.succeeded();
       needed.forEach(index -> readers.computeIfAbsent(index, i -> new PartitionReader(i, lane)));
       fetch(placements);
-      operations.removeIf(operation -> operation.poll(placements.get(operation.index).leader()));
+      operations.removeIf(operation -> operation.poll(placements.get(operation.index)));
     }
     publishProblem();
     if (!timerSet && isWaiting()) {
@@ -401,7 +401,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
     }
 
     /** Takes the next step, and returns whether the operation is over. */
-    boolean poll(int leader) {
+    boolean poll(Placement placement) {
       PartitionReader current = Objects.requireNonNull(readers.get(index));
       if (current != reader) {
         reader = current;
@@ -413,8 +413,8 @@ public final class RemoteLogMetadata implements AutoCloseable {
       }
       SegmentCache cache = current.loadedCache();
       if (cache != null) {
-        Long offset = request.poll(leader, this::send);
-        if (offset != null && current.position() >= offset) {
+        Long offset = request.poll(placement.leader(), this::send);
+        if (offset != null && current.hasReached(offset, placement.leaderEpoch())) {
           return complete(cache);
         }
       }
