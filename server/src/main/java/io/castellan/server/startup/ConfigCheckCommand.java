@@ -1,6 +1,8 @@
 package io.castellan.server.startup;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.TieredStorageSettings;
+import io.castellan.server.kafka.tier.RemoteLogManager;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +36,9 @@ public final class ConfigCheckCommand {
     }
     if (config.broker() != null) {
       ConfigChecker.checkBrokerId(config.broker());
+      if (config.broker().settings().getBoolean(TieredStorageSettings.SYSTEM_KEY)) {
+        warnings.addAll(RemoteLogManager.check(config.broker().settings()));
+      }
     }
     if (config.kraft() != null) {
       ConfigChecker.checkMetadataLog(config.kraft());

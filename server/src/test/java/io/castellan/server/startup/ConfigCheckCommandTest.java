@@ -51,6 +51,7 @@ class ConfigCheckCommandTest {
         "castellan.schema.registry.listener=https://:8081 ssl.keystore.location=/no/such.jks | /no/such.jks",
         "castellan.schema.registry.listener=:8081 castellan.schema.registry.topic=a/b | not a valid topic name",
         "castellan.schema.registry.listener=:8081 castellan.schema.registry.kafka.listener.name=X | X is not an advertised listener",
+        "remote.log.storage.system.enable=true remote.log.storage.manager.class.name=io.aiven.kafka.tieredstorage.RemoteStorageManager | rsm.config.storage.backend.class",
         "castellan.initial.topics=orders | orders is not in the format"
       })
   void configCheckFailsForInvalidBrokerConfig(String lines, String expected) {
@@ -179,6 +180,17 @@ class ConfigCheckCommandTest {
                 List.of("--zoo-cfg", zooCfg.toString(), "--server-properties", broker.toString())),
             Map.of(),
             Map.of()));
+  }
+
+  @Test
+  void warnsThatAnotherPluginLeavesTieredStorageOff() throws IOException {
+    assertLinesMatch(
+        List.of(
+            ">> keys without effect >>",
+            "Warning: Tiered storage is off, .* names the plug-in com.example.Store, .*",
+            "The configuration is valid, with .*"),
+        checkBroker(
+            "listeners=PLAINTEXT://127.0.0.1:1 remote.log.storage.system.enable=true remote.log.storage.manager.class.name=com.example.Store"));
   }
 
   @Test

@@ -61,7 +61,8 @@ final class EnvironmentVariables {
    */
   private static final Pattern PATH_VALUE =
       Pattern.compile(
-          "CASTELLAN_.*|CONFLUENT_.*|.*(STORE|_LOG|_CONF|_PID|_TRACE|DYNAMIC_CONFIG)_FILE");
+          "CASTELLAN_.*|CONFLUENT_.*|.*(STORE|_LOG|_CONF|_PID|_TRACE|DYNAMIC_CONFIG)_FILE"
+              + "|.*RSM_CONFIG_.*(CREDENTIALS|PUBLIC_KEY|PRIVATE_KEY)_FILE");
 
   private static final Pattern SECURITY_NAME =
       Pattern.compile(

@@ -95,6 +95,24 @@ class BrokerEnvVarTranslatorTest {
   }
 
   @Test
+  void passesTheKeysOfTieredStorageAndTellsPathsFromSecretFiles() throws IOException {
+    container.write("/run/secret", "s3cret\n");
+
+    assertHas(
+        """
+        rsm.config.storage.aws.secret.access.key=s3cret
+        rsm.config.encryption.key.pairs.a.private.key.file=/keys/a.pem
+        rlmm.config.remote.log.metadata.topic.replication.factor=1
+        """,
+        container.broker(
+            """
+            KAFKA_RSM_CONFIG_STORAGE_AWS_SECRET_ACCESS_KEY_FILE=%s
+            KAFKA_RSM_CONFIG_ENCRYPTION_KEY_PAIRS_A_PRIVATE_KEY_FILE=/keys/a.pem
+            KAFKA_RLMM_CONFIG_REMOTE_LOG_METADATA_TOPIC_REPLICATION_FACTOR=1
+            """.formatted(container.path("/run/secret"))));
+  }
+
+  @Test
   void createTopicsVariableAllowsCommaInCleanupPolicy() {
     assertHas(
         "castellan.initial.topics=a:1:1:compact,delete delete:1:1",

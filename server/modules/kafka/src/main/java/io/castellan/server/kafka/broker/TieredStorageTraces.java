@@ -6,6 +6,7 @@ import io.castellan.server.kafka.log.CheckpointFileFormat;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.segment.SegmentFiles;
 import io.castellan.server.kafka.partition.LogDirectories;
+import io.castellan.server.kafka.tier.RemoteLogManager;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
@@ -17,13 +18,13 @@ import java.util.stream.Stream;
 
 /** Looks in a broker's config and files for signs that tiered storage was used. */
 record TieredStorageTraces(Settings settings, LogDirectories directories) {
-  /** Apache Kafka creates this in its first log directory whenever tiered storage is enabled. */
-  private static final String INDEX_CACHE = "remote-log-index-cache";
 
   boolean existFor(String topic) {
     return hasCustomManager()
         || directories.online().stream()
-            .anyMatch(directory -> Files.exists(directory.path().resolve(INDEX_CACHE)))
+            .anyMatch(
+                directory ->
+                    Files.exists(directory.path().resolve(RemoteLogManager.CACHE_DIRECTORY)))
         || directories.locations().entrySet().stream()
             .filter(log -> log.getKey().topic().equals(topic))
             .anyMatch(log -> startsBeforeSegments(log.getValue().directoryOf(log.getKey())));

@@ -42,15 +42,13 @@ final class TieringService implements RemoteLogService {
    */
   static @Nullable TieringService open(
       Settings settings, Path logDirectory, BrokerResourceManager runtime) {
-    String reasonOff = TieredStorageSettings.reasonOff(settings);
-    if (reasonOff == null) {
-      return new TieringService(settings, logDirectory, runtime);
+    if (!settings.getBoolean(TieredStorageSettings.SYSTEM_KEY)) {
+      return null;
     }
-    if (settings.getBoolean(TieredStorageSettings.SYSTEM_KEY)) {
-      log.warn(
-          "Tiered storage is off, and this broker will not serve tiered topics: {}", reasonOff);
-    }
-    return null;
+    RemoteLogManager.check(settings).forEach(warning -> log.warn("{}", warning));
+    return TieredStorageSettings.isOn(settings)
+        ? new TieringService(settings, logDirectory, runtime)
+        : null;
   }
 
   /** Starts the manager. Call it before the replicas get their roles. */

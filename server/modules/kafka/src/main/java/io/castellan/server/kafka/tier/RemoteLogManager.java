@@ -9,6 +9,7 @@ import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.tier.backend.StorageBackend;
 import io.castellan.server.kafka.tier.layout.RemoteStorage;
+import io.castellan.server.kafka.tier.metadata.MetadataConfig;
 import io.castellan.server.kafka.tier.metadata.RemoteLogMetadata;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
@@ -23,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -34,38 +36,50 @@ public final class RemoteLogManager implements RemoteLogService, AutoCloseable {
 
   static final String INDEX_CACHE_KEY = "remote.log.index.file.cache.total.size.bytes";
 
+  /** The only directory besides the partitions' that Apache Kafka tolerates in a log directory. */
+  public static final String CACHE_DIRECTORY = "remote-log-index-cache";
+
   private final TierContext context;
   private final Lane timer;
   private final DeletedTopicCleaner deletedTopics;
   private final Set<TieredPartition> partitions = ConcurrentHashMap.newKeySet();
 
   /**
-   * Checks the store's config, and opens it without contacting it.
+   * Checks the config of a broker that asks for tiered storage, and returns warnings about it.
+   * Touches neither the store nor a log directory.
    *
-   * @param logDirectory holds the cached files by default. They get no directory of their own,
-   *     because Apache Kafka would refuse it after a swap.
    * @throws ConfigException if a key is missing or invalid
+   */
+  public static List<String> check(Settings settings) {
+    String reasonOff = TieredStorageSettings.reasonOff(settings);
+    if (reasonOff != null) {
+      return List.of(
+          "Tiered storage is off, and this broker will not serve tiered topics: " + reasonOff);
+    }
+    var unused = MetadataConfig.of(settings);
+    Map<String, String> keys = TieredStorageSettings.storageKeys(settings);
+    String ignored =
+        Stream.concat(
+                StorageBackend.parse(keys).ignoredKeys().stream(),
+                RemoteStorage.check(keys).stream())
+            .map(key -> TieredStorageSettings.storagePrefix(settings) + key)
+            .collect(Collectors.joining(", "));
+    return ignored.isEmpty()
+        ? List.of()
+        : List.of("no effect: " + ignored + " (the built-in store does not use it)");
+  }
+
+  /**
+   * Opens the store of a config that {@link #check} has accepted, without contacting it.
+   *
+   * @param logDirectory holds the cached files by default
    */
   public static RemoteStorage openStorage(Settings settings, Path logDirectory) {
     Map<String, String> keys = TieredStorageSettings.storageKeys(settings);
-    StorageBackend backend = StorageBackend.parse(keys);
-    ObjectStore store = backend.open();
-    RemoteStorage storage;
-    try {
-      storage = new RemoteStorage(store, keys, logDirectory, settings.getLong(INDEX_CACHE_KEY));
-    } catch (RuntimeException e) {
-      store.close();
-      throw e;
-    }
+    ObjectStore store = StorageBackend.parse(keys).open();
     log.info("Tiered storage is on store={}", store);
-    List<String> ignored =
-        Stream.concat(backend.ignoredKeys().stream(), storage.ignoredKeys().stream())
-            .map(key -> TieredStorageSettings.storagePrefix(settings) + key)
-            .toList();
-    if (!ignored.isEmpty()) {
-      log.warn("no effect: {} (the built-in store does not use it)", String.join(", ", ignored));
-    }
-    return storage;
+    return new RemoteStorage(
+        store, keys, logDirectory.resolve(CACHE_DIRECTORY), settings.getLong(INDEX_CACHE_KEY));
   }
 
   /**

@@ -100,9 +100,13 @@ public final class RemoteStorage implements AutoCloseable {
         new SegmentReader(cache, new ReadAhead(cache, config.readAheadBytes, config.cacheBytes));
   }
 
-  /** Returns the settings that have no effect, other than the store's {@code storage.*}. */
-  public List<String> ignoredKeys() {
-    return config.ignoredKeys();
+  /**
+   * Checks the settings other than the store's {@code storage.*}, and returns those without effect.
+   *
+   * @throws ConfigException if one is invalid
+   */
+  public static List<String> check(Map<String, String> settings) {
+    return new LayoutConfig(settings).ignoredKeys();
   }
 
   public void setIndexCacheBytes(long bytes) {

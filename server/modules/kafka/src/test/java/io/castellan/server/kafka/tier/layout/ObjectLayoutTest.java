@@ -291,12 +291,15 @@ class ObjectLayoutTest {
   void namesTheSettingsWithoutEffect() {
     assertEquals(
         List.of("encryption.key.pairs", "fetch.chunk.cache.class"),
-        fixture
-            .open(
-                "storage.root=x",
-                "chunk.size=1",
-                "fetch.chunk.cache.class=x",
-                "encryption.key.pairs=x")
-            .ignoredKeys());
+        RemoteStorage.check(
+            Map.of(
+                "storage.root",
+                "x",
+                "chunk.size",
+                "1",
+                "fetch.chunk.cache.class",
+                "x",
+                "encryption.key.pairs",
+                "x")));
   }
 }
