@@ -109,7 +109,8 @@ class BrokerEnvVarTranslatorTest {
             KAFKA_RSM_CONFIG_STORAGE_AWS_SECRET_ACCESS_KEY_FILE=%s
             KAFKA_RSM_CONFIG_ENCRYPTION_KEY_PAIRS_A_PRIVATE_KEY_FILE=/keys/a.pem
             KAFKA_RLMM_CONFIG_REMOTE_LOG_METADATA_TOPIC_REPLICATION_FACTOR=1
-            """.formatted(container.path("/run/secret"))));
+            """
+                .formatted(container.path("/run/secret"))));
   }
 
   @Test

@@ -197,8 +197,7 @@ public final class KafkaBroker implements AutoCloseable {
         locks.addUnlessInUse(LogDirectories.open(config.logs().dirs()), runtime::isWritingLogs);
 
     BrokerNetworkLayer network = bindListeners();
-    TieringService tiering =
-        TieringService.open(config.settings(), directories.online().get(0).path(), runtime);
+    TieringService tiering = TieringService.open(config.settings(), directories, runtime);
     ClusterAndBrokerId identity = connect(connector, network, directories);
     StoredState stored = loadStoredState(network, directories);
     DataLayers data = recoverLogs(network, directories, stored, tiering, onAllLogDirsFailed);

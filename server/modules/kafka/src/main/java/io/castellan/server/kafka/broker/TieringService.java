@@ -6,6 +6,7 @@ import io.castellan.server.config.Settings;
 import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.tier.RemoteLogManager;
@@ -13,7 +14,6 @@ import io.castellan.server.kafka.tier.layout.RemoteStorage;
 import io.castellan.server.kafka.tier.metadata.MetadataConfig;
 import io.castellan.server.kafka.tier.metadata.RemoteLogMetadata;
 import io.castellan.server.logs.LogCluster;
-import java.nio.file.Path;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -30,9 +30,10 @@ final class TieringService implements RemoteLogService {
   private final RemoteStorage storage;
   private volatile @Nullable RemoteLogManager manager;
 
-  private TieringService(Settings settings, Path logDirectory, BrokerResourceManager runtime) {
+  private TieringService(
+      Settings settings, LogDirectories directories, BrokerResourceManager runtime) {
     this.metadataConfig = MetadataConfig.of(settings);
-    this.storage = runtime.add(RemoteLogManager.openStorage(settings, logDirectory));
+    this.storage = runtime.add(RemoteLogManager.openStorage(settings, directories));
   }
 
   /**
@@ -41,13 +42,13 @@ final class TieringService implements RemoteLogService {
    * @throws ConfigException if the store's config is invalid
    */
   static @Nullable TieringService open(
-      Settings settings, Path logDirectory, BrokerResourceManager runtime) {
+      Settings settings, LogDirectories directories, BrokerResourceManager runtime) {
     if (!settings.getBoolean(TieredStorageSettings.SYSTEM_KEY)) {
       return null;
     }
     RemoteLogManager.check(settings).forEach(warning -> log.warn("{}", warning));
     return TieredStorageSettings.isOn(settings)
-        ? new TieringService(settings, logDirectory, runtime)
+        ? new TieringService(settings, directories, runtime)
         : null;
   }
 
@@ -66,12 +67,7 @@ final class TieringService implements RemoteLogService {
     RemoteLogManager started =
         runtime.add(
             new RemoteLogManager(
-                cluster.brokerId(),
-                settings.effective(),
-                storage,
-                metadata,
-                () -> lifecycle.isConnected() ? lifecycle.metadataCache().image() : null,
-                runtime.maintenanceLane()));
+                lifecycle, settings.effective(), storage, metadata, runtime.maintenanceLane()));
     settings.subscribe(started::reconfigure);
     manager = started;
     return started;

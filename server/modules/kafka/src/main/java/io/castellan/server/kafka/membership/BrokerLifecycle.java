@@ -138,6 +138,14 @@ public interface BrokerLifecycle extends AutoCloseable {
   /** Returns whether the broker is connected to the store. */
   boolean isConnected();
 
+  /**
+   * Returns a future for whether the cluster image has caught up with what the store holds now.
+   * ZooKeeper's controller pushes the image, so there a session is all that can be checked.
+   */
+  default CompletableFuture<Boolean> confirmImage() {
+    return CompletableFuture.completedFuture(isConnected());
+  }
+
   /** Returns the replication statistics, some of which the controller updates. */
   PartitionReplicationStats replicationStats();
 

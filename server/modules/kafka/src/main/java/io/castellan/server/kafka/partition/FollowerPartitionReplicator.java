@@ -45,6 +45,8 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
   /** The leader's log start offset when it said that the next records are remote. */
   private long remoteStartOffset;
 
+  private boolean hasRestarted;
+
   private volatile long leaderHighWatermark;
   private volatile boolean stopped;
   private volatile boolean failed;
@@ -250,8 +252,10 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     RemoteLog remote = log().view().remote();
     if (remote != null) {
       remoteStartOffset = Math.max(0, leaderLogStartOffset);
+      // A second restart means that the segment before the leader's local start diverges from its
+      // log. The leader's latest upload does not.
       stateMachine.onMovedToTieredStorage(
-          remote.skipsUploaded() && logEndOffset() == logStartOffset());
+          hasRestarted || (remote.skipsUploaded() && logEndOffset() == logStartOffset()));
       return nextAction();
     }
     if (hasTieredStorage) {
@@ -291,13 +295,15 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
     prefix = null;
     if (download.isCompletedExceptionally()) {
       failed = true;
-      return true;
+      stateMachine.onTruncated();
+      return false;
     }
     logger.info(
         "The follower's next records are in tiered storage; restarting its log after them partition={} logEndOffset={} offset={}",
         partition.topicPartition(),
         logEndOffset(),
         download.join().endOffset());
+    hasRestarted = true;
     checkpointsStale = true;
     log().restartAfter(download.join(), remoteStartOffset, nowMs());
     return true;

@@ -520,6 +520,10 @@ public final class Partition {
       // The log's view changes, which writes the buffered appends.
       commitAppends();
     }
+    if (tiering.enabled() && !config.tiering().enabled() && partitionLog.logStartOffset() > 0) {
+      // From now on the first segment no longer implies the log start offset.
+      var unused = handle.checkpoint();
+    }
     partitionLog.updateConfig(newConfig);
     config = newConfig;
     configured = true;

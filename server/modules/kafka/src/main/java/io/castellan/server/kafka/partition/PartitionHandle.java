@@ -322,6 +322,19 @@ public final class PartitionHandle implements FetchablePartition {
     return ran;
   }
 
+  /**
+   * Writes the checkpoints of the log's directory. The future also completes if the disk is full.
+   */
+  public CompletableFuture<Void> checkpoint() {
+    CompletableFuture<Void> done = new CompletableFuture<>();
+    Runnable complete = () -> done.complete(null);
+    partition
+        .executor()
+        .execute(
+            () -> partition.storage().refreshCheckpoints(topicPartition(), complete, complete));
+    return done;
+  }
+
   /** Applies a new topic config. */
   void updateConfig(TopicConfig config) {
     partition.executor().execute(() -> partition.onConfig(config));

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.tier;
 
+import io.castellan.server.kafka.membership.BrokerLifecycle;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
@@ -11,9 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,17 +35,14 @@ final class DeletedTopicCleaner {
   private record Schedule(long firstMs, long lastMs) {}
 
   private final TierContext context;
-  private final Supplier<@Nullable ClusterImage> image;
+  private final BrokerLifecycle cluster;
   private final Map<RemotePartition, Schedule> deleted = new ConcurrentHashMap<>();
   private final Map<RemotePartition, Long> missingSinceMs = new HashMap<>();
   private final Set<RemotePartition> running = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Creates the cleaner. {@code image} returns null while the broker is cut off from the cluster.
-   */
-  DeletedTopicCleaner(TierContext context, Supplier<@Nullable ClusterImage> image) {
+  DeletedTopicCleaner(TierContext context, BrokerLifecycle cluster) {
     this.context = context;
-    this.image = image;
+    this.cluster = cluster;
   }
 
   /** Takes over a watched partition whose topic the controller has deleted. */
@@ -64,8 +60,8 @@ final class DeletedTopicCleaner {
   synchronized void poll() {
     // The segments are listed first, so that the image is at least as new.
     List<RemotePartition> led = context.metadata.ledPartitions();
-    ClusterImage current = image.get();
-    if (current == null) {
+    ClusterImage current = cluster.metadataCache().image();
+    if (!cluster.isConnected()) {
       missingSinceMs.clear();
       return;
     }
@@ -107,9 +103,14 @@ final class DeletedTopicCleaner {
 
   private void run(RemotePartition partition, long startedMs) {
     try {
+      Schedule schedule = deleted.get(partition);
+      if (schedule == null
+          && (!context.await(cluster.confirmImage())
+              || exists(partition, cluster.metadataCache().image()))) {
+        return;
+      }
       purge(partition);
       context.problems.forget(partition);
-      Schedule schedule = deleted.get(partition);
       if (schedule != null && startedMs < schedule.lastMs) {
         deleted.put(partition, new Schedule(schedule.lastMs, schedule.lastMs));
       } else if (schedule != null) {

@@ -17,7 +17,12 @@ import org.jspecify.annotations.Nullable;
  */
 record Lineage(LogView view, RemoteSegments segments) {
   /** The offsets of a segment that belong to the log; {@code until} is exclusive. */
-  record Span(RemoteSegment segment, long from, long until) {}
+  record Span(RemoteSegment segment, long from, long until) {
+    /** Returns whether the log agrees with the segment to its end. */
+    boolean isWhole() {
+      return until > segment.endOffset();
+    }
+  }
 
   /** Returns the span that starts at an offset, or null if no finished segment has the offset. */
   @Nullable Span at(long offset) {
@@ -119,12 +124,21 @@ record Lineage(LogView view, RemoteSegments segments) {
     return end < view.localStartOffset() ? end : -1;
   }
 
-  /** Returns the first local offset that is not in the store. */
+  /**
+   * Returns the first local offset that must be uploaded. A segment that diverges from the log does
+   * not count, because a follower could not continue from the state at its end.
+   */
   long firstPendingOffset() {
-    long offset = view.localStartOffset();
-    for (Span span = at(offset); span != null; span = at(offset)) {
-      offset = span.until;
+    long pending = view.localStartOffset();
+    for (Span span = at(pending); span != null; ) {
+      Span next = at(span.until);
+      if (span.isWhole()) {
+        pending = span.until;
+      } else if (next == null || !next.segment.id().equals(span.segment.id())) {
+        break;
+      }
+      span = next;
     }
-    return offset;
+    return pending;
   }
 }

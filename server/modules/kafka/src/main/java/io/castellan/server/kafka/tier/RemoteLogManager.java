@@ -4,7 +4,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.kafka.log.RemoteLog;
-import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.membership.BrokerLifecycle;
+import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.RemoteLogService;
 import io.castellan.server.kafka.tier.backend.StorageBackend;
@@ -18,12 +19,10 @@ import io.castellan.server.kafka.tier.store.ObjectStore;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MetricRegistry;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -72,32 +71,38 @@ public final class RemoteLogManager implements RemoteLogService, AutoCloseable {
   /**
    * Opens the store of a config that {@link #check} has accepted, without contacting it.
    *
-   * @param logDirectory holds the cached files by default
+   * @param directories the first that is online holds the cached files by default
    */
-  public static RemoteStorage openStorage(Settings settings, Path logDirectory) {
+  public static RemoteStorage openStorage(Settings settings, LogDirectories directories) {
     Map<String, String> keys = TieredStorageSettings.storageKeys(settings);
     ObjectStore store = StorageBackend.parse(keys).open();
     log.info("Tiered storage is on store={}", store);
     return new RemoteStorage(
-        store, keys, logDirectory.resolve(CACHE_DIRECTORY), settings.getLong(INDEX_CACHE_KEY));
+        store,
+        keys,
+        () ->
+            directories.online().stream()
+                .map(directory -> directory.path().resolve(CACHE_DIRECTORY))
+                .toList(),
+        settings.getLong(INDEX_CACHE_KEY));
   }
 
   /**
    * Starts the periodic work.
    *
    * @param storage closed by {@link #close}, as is {@code metadata}
-   * @param image returns the cluster image, or null while the broker is cut off from the cluster
    */
   public RemoteLogManager(
-      int brokerId,
+      BrokerLifecycle cluster,
       Settings settings,
       RemoteStorage storage,
       RemoteLogMetadata metadata,
-      Supplier<@Nullable ClusterImage> image,
       Lane timer) {
-    this.context = new TierContext(brokerId, settings, storage, metadata, timer.clock());
+    this.context =
+        new TierContext(
+            cluster.metadataCache().brokerId(), settings, storage, metadata, timer.clock());
     this.timer = timer;
-    this.deletedTopics = new DeletedTopicCleaner(context, image);
+    this.deletedTopics = new DeletedTopicCleaner(context, cluster);
     context.reconfigure(settings);
     timer.execute(this::poll);
   }

@@ -64,7 +64,7 @@ final class SegmentCleaner implements LeaderTask.Work {
     }
     boolean hasMore = deleteUnneeded(leaderEpoch);
     if (config.tiering().copies()) {
-      rollPastUnfinishedUpload(leaderEpoch);
+      rollIfNeeded(leaderEpoch);
     }
     if (!hasMore) {
       checkStore(leaderEpoch);
@@ -129,6 +129,10 @@ final class SegmentCleaner implements LeaderTask.Work {
                           || isRedundantUpload(segment, lineage))
               .limit(MAX_DELETIONS)
               .toList();
+      // After a crash, the log must not start at a segment that is gone.
+      if (!unneeded.isEmpty()) {
+        context.await(partition.handle().checkpoint());
+      }
       for (RemoteSegment segment : unneeded) {
         if (!partition.leads(leaderEpoch)
             || (deletesAll && partition.handle().config().tiering().enabled())) {
@@ -156,17 +160,25 @@ final class SegmentCleaner implements LeaderTask.Work {
         && lineage.firstMissingOffset() < 0;
   }
 
-  /** Closes the active segment if only its upload can make an earlier leader's upload redundant. */
-  private void rollPastUnfinishedUpload(int leaderEpoch) throws IOException {
+  /**
+   * Closes the active segment if its upload is needed: to make an earlier leader's unfinished
+   * upload redundant, or because the last upload diverges from the log, so that no follower can
+   * continue after it.
+   */
+  private void rollIfNeeded(int leaderEpoch) throws IOException {
     Lineage lineage = partition.lineage();
     LogView view = lineage.view();
     long activeOffset = view.segments()[view.segmentCount() - 1].baseOffset();
-    if (lineage.segments().all().stream()
-        .anyMatch(
-            segment ->
-                segment.state() == RemoteSegment.State.COPY_STARTED
-                    && segment.endOffset() >= activeOffset
-                    && segment.endOffset() < view.logEndOffset())) {
+    Lineage.Span last = view.isRemote(activeOffset - 1) ? lineage.at(activeOffset - 1) : null;
+    boolean diverges =
+        last != null && !last.isWhole() && lineage.firstPendingOffset() == activeOffset;
+    if (diverges
+        || lineage.segments().all().stream()
+            .anyMatch(
+                segment ->
+                    segment.state() == RemoteSegment.State.COPY_STARTED
+                        && segment.endOffset() >= activeOffset
+                        && segment.endOffset() < view.logEndOffset())) {
       context.await(
           partition
               .handle()
@@ -193,10 +205,9 @@ final class SegmentCleaner implements LeaderTask.Work {
       closeGap(lineage, missing, stored, leaderEpoch);
       return;
     }
-    Set<Uuid> known =
-        lineage.segments().all().stream().map(RemoteSegment::id).collect(Collectors.toSet());
-    for (StoredSegment segment : stored) {
-      if (!known.contains(segment.id()) && partition.leads(leaderEpoch)) {
+    if (!orphans(stored).isEmpty()) {
+      context.await(context.metadata.barrier(partition.id()));
+      for (StoredSegment segment : orphans(stored)) {
         log.info(
             "Deleting objects that no remote segment refers to partition={} startOffset={} id={}",
             partition.id().topicPartition(),
@@ -207,6 +218,16 @@ final class SegmentCleaner implements LeaderTask.Work {
     }
     nextSweepMs = nowMs + Math.min(sweepDelayMs, MAX_SWEEP_DELAY_MS);
     sweepDelayMs = 2 * Math.min(sweepDelayMs, MAX_SWEEP_DELAY_MS);
+  }
+
+  /** Returns the objects without metadata, unless a gap shows that metadata has been lost. */
+  private List<StoredSegment> orphans(List<StoredSegment> stored) throws IOException {
+    Lineage lineage = partition.lineage();
+    Set<Uuid> known =
+        lineage.segments().all().stream().map(RemoteSegment::id).collect(Collectors.toSet());
+    return lineage.firstMissingOffset() >= 0
+        ? List.of()
+        : stored.stream().filter(segment -> !known.contains(segment.id())).toList();
   }
 
   /**

@@ -1,8 +1,8 @@
 package io.castellan.server.kafka.tier;
 
 import io.castellan.kafka.protocol.Bytes;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.config.TopicTiering;
+import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.producer.ProducerStateSnapshotFile;
@@ -18,7 +18,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -98,11 +97,11 @@ final class SegmentCopier implements LeaderTask.Work {
     // The upload has a descriptor of its own, so that the log may close or delete the segment.
     try (FileChannel file = FileChannel.open(segment.path())) {
       SegmentData data = read(view, segment, file, endOffset, leaderEpoch);
-      UUID id = UUID.randomUUID();
+
       RemoteSegment remote =
           new RemoteSegment(
               partition.id(),
-              new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits()),
+              UuidGenerator.next(),
               segment.baseOffset(),
               endOffset - 1,
               context.brokerId,

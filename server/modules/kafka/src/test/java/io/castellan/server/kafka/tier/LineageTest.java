@@ -61,6 +61,14 @@ class LineageTest {
   }
 
   @Test
+  void localRecordsAwaitUploadIfTheirOnlySegmentDiverges() {
+    upload(9, 3, 8);
+    upload(20, 3, 10);
+
+    assertEquals(10, lineage().firstPendingOffset());
+  }
+
+  @Test
   void doesNotCountAnUploadThatFollowsAGapOrIsUnfinished() {
     upload(3, 1, 0);
     upload(7, 3, 6);

@@ -10,6 +10,7 @@ import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 
 /**
  * How far this broker has applied the metadata log, to its cache and its replicas. Owned by the
@@ -19,7 +20,7 @@ final class AppliedOffset {
   /** How long a response is held back for a broker that is behind. */
   private static final int CATCH_UP_MS = 5_000;
 
-  private record Waiter(long offset, CompletableFuture<Void> reached) {}
+  private record Waiter(long offset, CompletableFuture<Boolean> reached) {}
 
   private final Controllers controllers;
   private final ControllerChannel channel;
@@ -43,7 +44,7 @@ final class AppliedOffset {
     offset = Math.max(offset, applied);
     List<Waiter> reached = waiters.stream().filter(waiter -> waiter.offset <= offset).toList();
     waiters.removeIf(waiter -> waiter.offset <= offset || waiter.reached.isDone());
-    reached.forEach(waiter -> waiter.reached.complete(null));
+    reached.forEach(waiter -> waiter.reached.complete(true));
   }
 
   /**
@@ -51,10 +52,15 @@ final class AppliedOffset {
    * client that has changed something finds it changed.
    */
   void catchUp(Runnable task) {
+    confirm(isCurrent -> task.run());
+  }
+
+  /** Like {@link #catchUp}, but tells the task whether that succeeded or was given up. */
+  void confirm(Consumer<Boolean> task) {
     if (controllers.isLocal()) {
       await(controllers.raft().highWatermark() - 1, task);
     } else if (!mayDescribeQuorum) {
-      task.run();
+      task.accept(false);
     } else {
       channel.send(
           DescribeQuorum.Response.class,
@@ -76,21 +82,21 @@ final class AppliedOffset {
                     .orElse(-1),
                 task);
           },
-          failure -> task.run());
+          failure -> task.accept(false));
     }
   }
 
-  private void await(long wanted, Runnable task) {
+  private void await(long wanted, Consumer<Boolean> task) {
     if (offset >= wanted) {
-      task.run();
+      task.accept(wanted >= 0);
       return;
     }
-    CompletableFuture<Void> reached = new CompletableFuture<>();
-    ScheduledTaskHandle timeout = lane.schedule(CATCH_UP_MS, () -> reached.complete(null));
-    reached.thenRun(
-        () -> {
+    CompletableFuture<Boolean> reached = new CompletableFuture<>();
+    ScheduledTaskHandle timeout = lane.schedule(CATCH_UP_MS, () -> reached.complete(false));
+    reached.thenAccept(
+        isCurrent -> {
           timeout.cancel();
-          lane.execute(task);
+          lane.execute(() -> task.accept(isCurrent));
         });
     waiters.add(new Waiter(wanted, reached));
   }

@@ -442,6 +442,13 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
   }
 
   @Override
+  public CompletableFuture<Boolean> confirmImage() {
+    CompletableFuture<Boolean> isCurrent = new CompletableFuture<>();
+    lane.execute(() -> applied.confirm(isCurrent::complete));
+    return isCurrent;
+  }
+
+  @Override
   public boolean isController() {
     return node.isActiveController();
   }

@@ -65,8 +65,7 @@ public final class FollowerFetchStateMachine {
    * The follower must ask the leader where to continue, because its next records are only in tiered
    * storage (KIP-405).
    *
-   * @param skipsUploaded whether to ask for the first offset that awaits upload (KIP-1023) instead
-   *     of the first local one
+   * @param skipsUploaded whether to ask for the last uploaded offset instead of the first local one
    */
   public record FetchLocalStart(boolean skipsUploaded) implements Step {}
 
@@ -153,14 +152,17 @@ public final class FollowerFetchStateMachine {
    * Handles the leader's response to {@link FetchLocalStart}. The offset before the local start is
    * in the same epoch, unless the previous epoch ends right there.
    *
-   * @param offset -1 if the leader knows of no offset that awaits upload
+   * @param offset the first local or the last uploaded offset, of which there may be none (-1)
    * @return false if the follower should back off and then fetch again
    */
   public boolean onLocalStart(long offset, int epoch) {
     boolean skippedUploaded =
         pendingSteps.poll() instanceof FetchLocalStart lookup && lookup.skipsUploaded;
-    if (offset < 0 && skippedUploaded) {
-      onMovedToTieredStorage(false);
+    if (skippedUploaded) {
+      pendingSteps.add(
+          offset < log.logEndOffset() || epoch < 0
+              ? new FetchLocalStart(false)
+              : new RestartAfter(offset, epoch));
       return true;
     }
     if (offset <= log.logEndOffset()) {

@@ -122,7 +122,7 @@ final class PartitionFetchState {
     if (pendingRequest != null
         && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchLocalStart lookup) {
       return lookup.skipsUploaded()
-          ? ReplicaFetcherRequestBuilder.EARLIEST_PENDING_UPLOAD
+          ? ReplicaFetcherRequestBuilder.LATEST_TIERED
           : ReplicaFetcherRequestBuilder.EARLIEST_LOCAL;
     }
     return 0;

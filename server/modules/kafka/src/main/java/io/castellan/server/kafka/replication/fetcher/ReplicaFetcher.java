@@ -45,7 +45,7 @@ final class ReplicaFetcher {
   private static final int QUEUE_BACKOFF_MS = 100;
 
   private static final int FIRST_WITH_LOCAL_START = 8;
-  private static final int FIRST_WITH_PENDING_UPLOAD = 11;
+  private static final int FIRST_WITH_LATEST_TIERED = 9;
 
   private static final Logger log = LoggerFactory.getLogger(ReplicaFetcher.class);
 
@@ -357,13 +357,15 @@ final class ReplicaFetcher {
     List<PartitionFetchState> skipping =
         select(
             fetchState ->
-                fetchState.localStartTimestamp()
-                    == ReplicaFetcherRequestBuilder.EARLIEST_PENDING_UPLOAD);
-    if (!skipping.isEmpty() && leaderListOffsets >= FIRST_WITH_PENDING_UPLOAD) {
-      listOffsets(
-          FIRST_WITH_PENDING_UPLOAD,
-          skipping,
-          ReplicaFetcherRequestBuilder.EARLIEST_PENDING_UPLOAD);
+                fetchState.localStartTimestamp() == ReplicaFetcherRequestBuilder.LATEST_TIERED);
+    if (!skipping.isEmpty() && leaderListOffsets < FIRST_WITH_LATEST_TIERED) {
+      skipping.forEach(
+          state ->
+              runOnPartition(state, callback -> state.partition().onLocalStart(-1, -1, callback)));
+      return;
+    }
+    if (!skipping.isEmpty()) {
+      listOffsets(FIRST_WITH_LATEST_TIERED, skipping, ReplicaFetcherRequestBuilder.LATEST_TIERED);
       return;
     }
     List<PartitionFetchState> moved = select(fetchState -> fetchState.localStartTimestamp() != 0);
@@ -427,7 +429,7 @@ final class ReplicaFetcher {
           requestInFlight = false;
           versions = config.versions().limitedTo(supported);
           leaderListOffsets =
-              supported.usableVersion(ApiKey.LIST_OFFSETS, FIRST_WITH_PENDING_UPLOAD);
+              supported.usableVersion(ApiKey.LIST_OFFSETS, FIRST_WITH_LATEST_TIERED);
           if (versions == null) {
             onFailure(
                 "the leader runs a Kafka release older than 2.7; set inter.broker.protocol.version"

@@ -1,12 +1,13 @@
 package io.castellan.server.kafka.tier.layout;
 
 import io.castellan.kafka.protocol.Uuid;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,20 +24,28 @@ final class CacheDirectory {
   private static final String SUFFIX = ".remote-cache.tmp";
   private static final long RESERVED_BYTES = 256 << 20;
 
-  private final Path path;
+  private final Supplier<List<Path>> candidates;
 
-  CacheDirectory(Path path) {
-    this.path = path;
+  /** Uses the first of the candidates, which drop out when their disks fail. */
+  CacheDirectory(Supplier<List<Path>> candidates) {
+    this.candidates = candidates;
   }
 
   /** Returns whether the disk, which the logs may share, has little space left. */
   boolean isNearlyFull() {
-    File file = path.toFile();
-    return file.getUsableSpace() < Math.min(RESERVED_BYTES, file.getTotalSpace() / 10);
+    return candidates.get().stream()
+        .limit(1)
+        .map(Path::toFile)
+        .anyMatch(
+            file -> file.getUsableSpace() < Math.min(RESERVED_BYTES, file.getTotalSpace() / 10));
   }
 
   /** Creates an empty file that only this user can read, because it may hold decrypted records. */
   Path createFile() throws IOException {
+    Path path =
+        candidates.get().stream()
+            .findFirst()
+            .orElseThrow(() -> new IOException("All log directories are offline"));
     try {
       if (!Files.isDirectory(path)) {
         Files.createDirectories(path);
@@ -49,6 +58,10 @@ final class CacheDirectory {
 
   /** Deletes the files of an earlier run, and nothing else. */
   void clear() {
+    candidates.get().forEach(CacheDirectory::clear);
+  }
+
+  private static void clear(Path path) {
     if (!Files.isDirectory(path)) {
       return;
     }

@@ -17,10 +17,10 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -51,16 +51,20 @@ public final class RemoteStorage implements AutoCloseable {
    * Takes over a store, and deletes the cached files of an earlier run.
    *
    * @param settings the {@code rsm.config.*} keys without that prefix
-   * @param cacheDirectory used unless {@code fetch.chunk.cache.path} is set
+   * @param cacheDirectories returns those on working disks, of which the first is used unless
+   *     {@code fetch.chunk.cache.path} is set
    * @param indexCacheBytes the bound on the cached indexes
    * @throws ConfigException if a setting is invalid
    */
   public RemoteStorage(
-      ObjectStore store, Map<String, String> settings, Path cacheDirectory, long indexCacheBytes) {
+      ObjectStore store,
+      Map<String, String> settings,
+      Supplier<List<Path>> cacheDirectories,
+      long indexCacheBytes) {
     this(
         store,
         settings,
-        cacheDirectory,
+        cacheDirectories,
         indexCacheBytes,
         BLOCK_BYTES,
         BlockingTaskThreadPools.pool("remote-read-ahead", DOWNLOAD_THREADS));
@@ -69,15 +73,16 @@ public final class RemoteStorage implements AutoCloseable {
   RemoteStorage(
       ObjectStore store,
       Map<String, String> settings,
-      Path cacheDirectory,
+      Supplier<List<Path>> cacheDirectories,
       long indexCacheBytes,
       int blockBytes,
       Executor downloads) {
     this.store = store;
     config = new LayoutConfig(settings);
     keys = new ObjectKeys(config.keyPrefix);
+    Path chosen = config.cachePath;
     CacheDirectory directory =
-        new CacheDirectory(Objects.requireNonNullElse(config.cachePath, cacheDirectory));
+        new CacheDirectory(chosen == null ? cacheDirectories : () -> List.of(chosen));
     directory.clear();
     blocks =
         new DiskCache(

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.tier.metadata;
 import static io.castellan.server.kafka.tier.metadata.MetadataClient.TOPIC;
 
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentAdded;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentId;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentUpdated;
@@ -118,6 +119,23 @@ public final class RemoteLogMetadata implements AutoCloseable {
   /** Completes when the records that are committed by now have been applied. */
   public CompletableFuture<Void> catchUp(RemotePartition partition) {
     return submit(new Operation(partition, null));
+  }
+
+  /**
+   * Like {@link #catchUp}, but by committing a record without effect. A leader that is cut off from
+   * the cluster can answer a catch-up from its stale log, but cannot commit.
+   */
+  public CompletableFuture<Void> barrier(RemotePartition partition) {
+    SegmentId unknown = new SegmentId(partition, UuidGenerator.next());
+    State state = State.DELETE_FINISHED;
+    return submit(
+        new Operation(
+            partition,
+            new Write(
+                new SegmentUpdated(
+                    unknown, cluster.brokerId(), lane.clock().wallClockMs(), null, state.id),
+                unknown,
+                state)));
   }
 
   /** Records the start of an upload. Completes when the record is committed and applied. */

@@ -56,7 +56,14 @@ class FollowerFetchStateMachineTest {
   }
 
   @Test
-  void asksForTheLocalStartIfNothingAwaitsUpload() {
+  void skipsToTheLastUpload() {
+    follower.onMovedToTieredStorage(true);
+    follower.onLocalStart(99, 7);
+    assertEquals(new RestartAfter(99, 7), follower.next());
+  }
+
+  @Test
+  void asksForTheLocalStartIfTheLeaderKnowsOfNoUpload() {
     follower.onMovedToTieredStorage(true);
     follower.onLocalStart(-1, -1);
     assertEquals(new FetchLocalStart(false), follower.next());

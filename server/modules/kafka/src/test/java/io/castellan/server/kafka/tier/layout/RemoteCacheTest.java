@@ -175,7 +175,11 @@ class RemoteCacheTest {
     AtomicBoolean full = new AtomicBoolean();
     DiskCache cache =
         new DiskCache(
-            new CacheDirectory(fixture.cache), full::get, Runnable::run, "size", Long.MAX_VALUE);
+            new CacheDirectory(() -> List.of(fixture.cache)),
+            full::get,
+            Runnable::run,
+            "size",
+            Long.MAX_VALUE);
     DiskCache.Loader loader = file -> FileRanges.append(file, new byte[100], 0, 100);
     for (int block = 0; block < 8; block++) {
       full.set(block >= 5);

@@ -50,7 +50,8 @@ final class StorageFixture {
       int equals = setting.indexOf('=');
       values.put(setting.substring(0, equals), setting.substring(equals + 1));
     }
-    return new RemoteStorage(recordingStore(), values, cache, 1 << 20, BLOCK_BYTES, readAhead::add);
+    return new RemoteStorage(
+        recordingStore(), values, () -> List.of(cache), 1 << 20, BLOCK_BYTES, readAhead::add);
   }
 
   private ObjectStore recordingStore() {
