@@ -43,7 +43,11 @@ public final class TieredStorageSettings {
     if (hasCustomMetadataManager(broker)) {
       return METADATA_KEY + " names a plug-in, and Castellan has only the default";
     }
-    String backend = storageKeys(broker).getOrDefault("storage.backend.class", "").trim();
+    Map<String, String> keys = storageKeys(broker);
+    if (keys.getOrDefault("segment.format", "").trim().equalsIgnoreCase("iceberg")) {
+      return "Castellan cannot read segments that are stored as Iceberg tables";
+    }
+    String backend = keys.getOrDefault("storage.backend.class", "").trim();
     return FOREIGN_BACKENDS.contains(backend)
         ? "Castellan has the S3 and file-system backends, but not " + backend
         : null;

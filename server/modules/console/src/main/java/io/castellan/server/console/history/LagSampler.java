@@ -43,6 +43,12 @@ final class LagSampler {
     startOffsets.putAll(
         PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, onFailure));
     startOffsets.keySet().removeIf(partition -> traffic.endOffset(partition) < 0);
+    // The size of a tiered log is that of its local records.
+    Map<PartitionId, Long> localStarts =
+        topics.stream().anyMatch(topic -> "__remote_log_metadata".equals(topic.name()))
+            ? PartitionOffsetLookup.fetch(
+                kafka, topics, PartitionOffsetLookup.LOCAL_START, failure -> {})
+            : Map.of();
     Map<String, Map<String, Long>> lags = new TreeMap<>();
     Map<String, Activity> current = new HashMap<>();
     GroupScan.forEach(
@@ -61,7 +67,8 @@ final class LagSampler {
                           partition,
                           position,
                           log,
-                          traffic.bytesPerRecord(partition, start));
+                          traffic.bytesPerRecord(
+                              partition, localStarts.getOrDefault(partition, start)));
                       lags.computeIfAbsent(progress.group(), id -> new TreeMap<>())
                           .merge(partition.topic(), position.lag(log), Long::sum);
                     }
