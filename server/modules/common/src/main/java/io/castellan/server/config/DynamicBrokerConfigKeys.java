@@ -76,6 +76,11 @@ public final class DynamicBrokerConfigKeys {
         }
       }
     }
+    for (ConfigKey key : ConfigTable.broker().keys()) {
+      if (key.effect() == KeyEffect.TIERED_STORAGE && !isReadOnly(key.name())) {
+        effective.add(key.name());
+      }
+    }
     effective.add("config.providers");
     effective.add("errors.deadletterqueue.auto.create.topics.enable");
     effective.add("errors.deadletterqueue.topic.name.prefix");

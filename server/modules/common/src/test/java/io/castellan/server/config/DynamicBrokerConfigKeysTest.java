@@ -15,7 +15,9 @@ class DynamicBrokerConfigKeysTest {
   void everySupportedDynamicKeyTakesEffect() {
     List<String> withoutEffect =
         ConfigTable.broker().keys().stream()
-            .filter(key -> key.effect() == KeyEffect.OBEYED && !key.isReadOnly())
+            .filter(
+                key -> key.effect() == KeyEffect.OBEYED || key.effect() == KeyEffect.TIERED_STORAGE)
+            .filter(key -> !key.isReadOnly())
             .map(ConfigKey::name)
             .filter(name -> !DynamicBrokerConfigKeys.takesEffect(name))
             // Skip the config properties that take effect when they have a listener prefix.
