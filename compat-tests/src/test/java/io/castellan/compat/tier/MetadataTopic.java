@@ -42,7 +42,11 @@ final class MetadataTopic {
       if (event instanceof RemoteLogSegmentMetadata segment) {
         segments.put(segment.remoteLogSegmentId(), segment);
       } else if (event instanceof RemoteLogSegmentMetadataUpdate update) {
-        assertTrue(segments.containsKey(update.remoteLogSegmentId()), "never added: " + update);
+        // Castellan deletes a segment that never existed to learn that its view is current.
+        assertTrue(
+            segments.containsKey(update.remoteLogSegmentId())
+                || update.state() == RemoteLogSegmentState.DELETE_SEGMENT_FINISHED,
+            "never added: " + update);
         // Like Apache, ignore what a deposed leader reports too late.
         segments.computeIfPresent(
             update.remoteLogSegmentId(),

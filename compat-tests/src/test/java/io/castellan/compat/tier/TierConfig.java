@@ -48,6 +48,8 @@ public final class TierConfig {
         "log.retention.check.interval.ms=100",
         "log.initial.task.delay.ms=100",
         "log.segment.delete.delay.ms=100",
+        // A follower that waits longer may find that its next segment has left the leader too.
+        "replica.fetch.backoff.ms=100",
         "auto.create.topics.enable=false",
         "auto.leader.rebalance.enable=false",
         "remote.log.metadata.manager.listener.name=PLAINTEXT",

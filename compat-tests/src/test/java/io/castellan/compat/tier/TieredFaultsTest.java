@@ -351,19 +351,25 @@ class TieredFaultsTest {
             segment.remoteLogSegmentId().id());
   }
 
-  /** Kills every broker when some of the objects have been deleted. */
+  /**
+   * Kills a leader when some of the objects have been deleted, and leaves it down. The full matrix
+   * kills and restarts every broker, after which the deletion resumes only 20 seconds later.
+   */
   private void deleteTopicsWithCrash() {
     int before = s3.objects().size();
+    int leader = describe(SMALL).leader().id();
     proxy.delay(Duration.ofMillis(200));
     proxy.injectOnce("^DELETE|\\?delete", Fault.HANG);
     get(clients.admin().deleteTopics(TOPICS).all());
     Await.until("a deletion", TIMEOUT, () -> s3.objects().size() < before);
     proxy.setDown(true);
-    BROKERS.forEach(cluster::kill);
+    (CompatibilityMatrix.isFull() ? BROKERS : List.of(leader)).forEach(cluster::kill);
     assertFalse(s3.objects().isEmpty(), "the deletion was over before the crash");
     proxy.delay(Duration.ZERO);
     proxy.heal();
-    cluster.startAll(CASTELLAN);
+    if (CompatibilityMatrix.isFull()) {
+      cluster.startAll(CASTELLAN);
+    }
     eventually(
         "an empty bucket",
         () -> {

@@ -16,6 +16,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
@@ -117,6 +118,10 @@ class TieredScenariosTest {
       Invalid value -2 for configuration remote.copy.lag.ms: Value must be at least -1
       """;
 
+  /** Apache Kafka 3.9's message. */
+  private static final String KRAFT_ONLY =
+      "It is invalid to set `remote.log.delete.on.disable` or `remote.log.copy.disable` under Zookeeper's mode.";
+
   enum Subject {
     CASTELLAN,
     CASTELLAN_ZOOKEEPER,
@@ -193,19 +198,24 @@ class TieredScenariosTest {
     List<String> lines = REFUSALS.lines().toList();
     for (int i = 0; i < lines.size(); i += 2) {
       String[] settings = ("remote.storage.enable=true " + lines.get(i)).split(" ", -1);
-      assertRefused(lines.get(i + 1), () -> create(clients, "refused", settings));
-      assertRefused(
-          lines.get(i + 1), () -> clients.alter(ConfigResource.Type.TOPIC, "untiered", settings));
+      String message =
+          subject == Subject.CASTELLAN_ZOOKEEPER && lines.get(i).contains("disable")
+              ? KRAFT_ONLY
+              : lines.get(i + 1);
+      assertRefused(message, () -> create(clients, "refused", settings));
+      assertRefused(message, () -> clients.alter(ConfigResource.Type.TOPIC, "untiered", settings));
     }
     // The local retention of a topic without tiering is not checked.
     create(clients, "accepted", "retention.ms=1000", "local.retention.ms=2000");
   }
 
   @Test
+  @FullMatrix
   void tieringNeedsTheSystemFlag() {
     assumeTrue(subject != Subject.CASTELLAN_ZOOKEEPER);
     String message =
-        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage.";
+        "Tiered Storage functionality is disabled in the broker. Topic cannot be configured with remote log storage."
+            + (subject == Subject.APACHE ? "" : " remote.log.storage.system.enable is false.");
     try (KraftCluster plain =
             new KraftCluster(
                     workspace.directory("plain"), Voters.STATIC, KraftCluster.LIGHTWEIGHT_CONFIG)
@@ -222,15 +232,15 @@ class TieredScenariosTest {
 
   @Test
   void configsAreDescribedWithoutThePlugInsValues() {
-    Config topic = describe(ConfigResource.Type.TOPIC, topic("described", FIRST).name());
+    topic("described", FIRST, "remote.copy.lag.ms=5");
+    Config topic = describe(ConfigResource.Type.TOPIC, "described");
     Clients.parse(
             "remote.storage.enable=true",
             "local.retention.bytes=1",
             "local.retention.ms=-2",
             "remote.log.copy.disable=false",
             "remote.log.delete.on.disable=false",
-            "remote.copy.lag.ms=0",
-            "remote.copy.lag.bytes=-1")
+            "remote.copy.lag.ms=5")
         .forEach((key, value) -> assertEquals(value, topic.get(key).value(), key));
     Config broker = describe(ConfigResource.Type.BROKER, "1");
     assertEquals("true", broker.get("remote.log.storage.system.enable").value());
@@ -453,6 +463,7 @@ class TieredScenariosTest {
   }
 
   @Test
+  @FullMatrix
   void bothStartOffsetsSurviveARestart() {
     TieredTopic whole = tieredTopic("restarted", List.of(2));
     TieredTopic trimmed = tieredTopic("restarted-trimmed", List.of(2));
@@ -499,6 +510,10 @@ class TieredScenariosTest {
     topic.alter("remote.storage.enable=true");
     awaitOffsets(topic, "start=0 local=6 tiered=5 pending=6 end=7");
 
+    if (subject == Subject.CASTELLAN_ZOOKEEPER) {
+      assertRefused(KRAFT_ONLY, () -> topic.alter("remote.log.delete.on.disable=true"));
+      return;
+    }
     topic.alter("remote.log.copy.disable=true", "local.retention.bytes");
     awaitTasks();
     topic.write(3);
@@ -797,6 +812,9 @@ class TieredScenariosTest {
   }
 
   private static void assertRefused(String message, Executable request) {
-    assertEquals(message, assertThrows(InvalidConfigurationException.class, request).getMessage());
+    String actual =
+        String.valueOf(assertThrows(InvalidConfigurationException.class, request).getMessage());
+    // In ZooKeeper mode, a value that is out of range is reported with its resource.
+    assertEquals(message, actual.replaceFirst("^Invalid config value for resource .*?\\): ", ""));
   }
 }

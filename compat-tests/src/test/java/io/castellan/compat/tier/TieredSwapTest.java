@@ -25,6 +25,7 @@ import java.util.Base64;
 import java.util.List;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -74,6 +75,8 @@ class TieredSwapTest {
     if (transformed) {
       compressAndEncrypt();
     }
+    // The first broker tries to create the metadata topic before the second has registered.
+    cluster.allowError("InvalidReplicationFactorException");
     cluster.format(APACHE_4_4);
     cluster.start(APACHE_4_4, CONTROLLER);
 
@@ -81,8 +84,13 @@ class TieredSwapTest {
     TieredTopic topic = new TieredTopic(clients, "swapped", List.of(1, 2));
     extendAndCheck(topic);
 
+    // Before it deletes an orphan, Castellan writes a record that Apache never writes.
+    Path orphan =
+        root.resolve("swapped-%s/0/%020d-%s.log".formatted(topic.id(), 0, Uuid.randomUuid()));
+    Files.write(orphan, new byte[1]);
     cluster.swap(2, CASTELLAN);
     topic.moveTo(2, 1);
+    Await.until("the orphan's deletion", Clients.TIMEOUT, () -> !Files.exists(orphan));
     extendAndCheck(topic);
     topic.moveTo(1, 2);
     extendAndCheck(topic);
