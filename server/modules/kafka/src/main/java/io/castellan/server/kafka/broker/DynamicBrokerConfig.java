@@ -1,9 +1,7 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.DynamicBrokerConfigKeys;
-import io.castellan.server.config.KeyEffect;
 import io.castellan.server.config.Settings;
-import io.castellan.server.config.TieredStorageSettings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
@@ -134,10 +132,7 @@ final class DynamicBrokerConfig {
     names.addAll(perBroker.keySet());
     for (String name : names) {
       String reason = seenKeys.contains(name) ? null : DynamicBrokerConfigKeys.noEffectReason(name);
-      boolean isTiering =
-          KeyEffect.TIERED_STORAGE.reason().equals(reason)
-              && TieredStorageSettings.isOn(effective());
-      if (reason != null && !isTiering) {
+      if (reason != null) {
         log.warn("Dynamic broker config {} is stored but has no effect: {}", name, reason);
       }
     }

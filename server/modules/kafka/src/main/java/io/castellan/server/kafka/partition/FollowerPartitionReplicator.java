@@ -39,7 +39,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
    */
   private boolean checkpointsStale;
 
-  /** The download for a restart after a remote segment, while the fetcher backs off. */
+  /** The download for a restart after a remote segment, while it is running. */
   private @Nullable CompletableFuture<LogPrefix> prefix;
 
   /** The leader's log start offset when it said that the next records are remote. */
@@ -145,7 +145,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
         log().truncateFullyAndStartAt(restart.offset(), nowMs());
       } else if (step instanceof FollowerFetchStateMachine.RestartAfter after) {
         if (!restartAfter(after)) {
-          return BACK_OFF;
+          return prefix == null ? BACK_OFF : new NextReplicaFetcherStep.Await(prefix);
         }
       } else {
         log().flushIfPromised();
@@ -278,7 +278,7 @@ final class FollowerPartitionReplicator implements FollowerLogOffsetsProvider {
    * partitions. If it fails, the follower fetches again, since the leader's offsets may have
    * changed.
    *
-   * @return false if the follower must back off first
+   * @return false if the download is still running, or has failed
    */
   private boolean restartAfter(FollowerFetchStateMachine.RestartAfter step) {
     RemoteLog remote = log().view().remote();

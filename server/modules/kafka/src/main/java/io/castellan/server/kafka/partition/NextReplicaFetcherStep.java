@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.partition;
 
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
+import java.util.concurrent.CompletableFuture;
 
 /** The next action that the replica fetcher must take for a follower partition. */
 public sealed interface NextReplicaFetcherStep {
@@ -18,6 +19,9 @@ public sealed interface NextReplicaFetcherStep {
    * batches were corrupt.
    */
   record BackOff() implements NextReplicaFetcherStep {}
+
+  /** The fetcher must leave the partition out until a download from tiered storage has ended. */
+  record Await(CompletableFuture<?> download) implements NextReplicaFetcherStep {}
 
   /**
    * The fetcher must stop fetching the partition, because the leader epoch has changed or the disk

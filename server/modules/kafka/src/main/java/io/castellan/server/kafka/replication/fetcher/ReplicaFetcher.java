@@ -228,6 +228,9 @@ final class ReplicaFetcher {
       } else {
         queueOffsetLookup(fetchState);
       }
+    } else if (next instanceof NextReplicaFetcherStep.Await wait) {
+      suspend(fetchState);
+      var unused = wait.download().whenCompleteAsync((result, failure) -> resume(fetchState), loop);
     } else if (next instanceof NextReplicaFetcherStep.BackOff) {
       backOffPartition(fetchState);
     } else {
@@ -285,19 +288,25 @@ final class ReplicaFetcher {
 
   /** Excludes a partition from requests for {@code replica.fetch.backoff.ms}. */
   void backOffPartition(PartitionFetchState fetchState) {
-    fetchState.clearPendingRequest();
-    needOffsetLookup.remove(fetchState);
-    session.remove(fetchState.partition().topicPartition());
+    suspend(fetchState);
     loop.schedule(
-        () -> {
-          if (!closed && partitions.get(fetchState.partition().topicPartition()) == fetchState) {
-            runOnPartition(fetchState, fetchState.partition()::resume);
-          }
-        },
+        () -> resume(fetchState),
         LogCluster.isPrivate(fetchState.partition().topicPartition().topic())
             ? Math.min(config.backoffMs(), QUEUE_BACKOFF_MS)
             : config.backoffMs(),
         TimeUnit.MILLISECONDS);
+  }
+
+  private void suspend(PartitionFetchState fetchState) {
+    fetchState.clearPendingRequest();
+    needOffsetLookup.remove(fetchState);
+    session.remove(fetchState.partition().topicPartition());
+  }
+
+  private void resume(PartitionFetchState fetchState) {
+    if (!closed && partitions.get(fetchState.partition().topicPartition()) == fetchState) {
+      runOnPartition(fetchState, fetchState.partition()::resume);
+    }
   }
 
   /** Sends the next request to the leader unless the fetcher is busy, backing off or closed. */
