@@ -394,6 +394,7 @@ final class ControllerTestCases {
     String viaBroker = "--bootstrap-server 127.0.0.1:" + cluster.port(2) + " ";
     String viaController = "--bootstrap-controller " + cluster.bootstrapControllers() + " ";
     feature("no.such", 1, UpgradeType.UPGRADE);
+    feature("no.such", 0, UpgradeType.SAFE_DOWNGRADE);
     feature("metadata.version", 99, UpgradeType.UPGRADE);
     feature("metadata.version", 24, UpgradeType.UPGRADE);
     feature("metadata.version", 21, UpgradeType.SAFE_DOWNGRADE);

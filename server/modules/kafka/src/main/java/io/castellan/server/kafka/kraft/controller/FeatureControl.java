@@ -160,6 +160,9 @@ final class FeatureControl {
       return "Can't downgrade the version of this feature.";
     }
     Feature feature = Feature.forName(update.feature());
+    if (feature == null && !update.feature().equals(MetadataVersion.FEATURE_NAME)) {
+      return "Feature " + update.feature() + " not found.";
+    }
     for (Map.Entry<String, Short> needed :
         (feature == null ? Map.<String, Short>of() : feature.dependencies(update.level()))
             .entrySet()) {

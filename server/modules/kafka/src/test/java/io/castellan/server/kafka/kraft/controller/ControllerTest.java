@@ -173,6 +173,16 @@ class ControllerTest {
   }
 
   @Test
+  void anUnknownFeatureCannotBeDisabled() {
+    var updates = List.of(new FinalizedFeatureUpdate("no.such", 0, 2));
+    assertEquals(
+        ErrorCode.INVALID_UPDATE_VERSION,
+        controller
+            .<KafkaAdminApiError>call(done -> controller.features.update(updates, false, done))
+            .code());
+  }
+
+  @Test
   void aReassignmentEndsWhenTheNewReplicaIsInSyncAndMovesTheLeader() {
     controller.start(4, false);
     controller.reassign("t", List.of(4, 2, 3));
