@@ -36,11 +36,18 @@ public final class ApacheCliToolRunner implements AutoCloseable {
   private static final List<String> LOAD_JVM =
       List.of("-Xms512m", "-Xmx512m", "-XX:+UseParallelGC");
 
+  private static final String SHARED_LOADER =
+      "-D" + ApacheCliToolWorker.SHARED_CLASS_LOADER + "=true";
+
+  /** Tools leak their class loaders, which fill the heap after some 150 runs. */
+  private static final int MAX_LOADERS = 40;
+
   private final ApacheRelease release;
   private final String extraClassPath;
   private final List<String> jvmOptions;
   private final Duration timeout;
   private @Nullable HostProcess host;
+  private int runs;
 
   /** Creates a runner for the tools of {@code release}. */
   public ApacheCliToolRunner(ApacheRelease release) {
@@ -93,7 +100,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
    * JIT-compiled from run to run, but their static fields also keep their values.
    */
   public ApacheCliToolRunner withSharedClassLoader() {
-    return withJvmOptions(List.of("-D" + ApacheCliToolWorker.SHARED_CLASS_LOADER + "=true"));
+    return withJvmOptions(List.of(SHARED_LOADER));
   }
 
   /** Returns the process id of the tool JVM, starting it if necessary. */
@@ -132,6 +139,9 @@ public final class ApacheCliToolRunner implements AutoCloseable {
       String mainClass, List<String> arguments, List<String> input, boolean echo) {
     CliToolRunRequest request =
         new CliToolRunRequest(mainClass, arguments, input, echo, timeout.toMillis());
+    if (++runs % MAX_LOADERS == 0 && !jvmOptions.contains(SHARED_LOADER)) {
+      close();
+    }
     HostProcess running = ensureHostRunning();
     try {
       CliToolResult run = running.run(request);
