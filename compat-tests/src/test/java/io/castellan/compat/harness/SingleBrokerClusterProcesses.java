@@ -44,8 +44,8 @@ public record SingleBrokerClusterProcesses(
 
   /**
    * Starts the Apache servers with the given JVM options. They start in parallel, and the broker
-   * retries until ZooKeeper is up. In {@link MetadataMode KRaft mode}, starts Apache Kafka 3.9
-   * alone, the only release here that has both KRaft and the old protocol versions.
+   * retries until ZooKeeper is up. In {@link MetadataMode KRaft mode}, starts Apache Kafka alone,
+   * and 3.9 in place of an older release, because it has both KRaft and the old protocol versions.
    */
   public static SingleBrokerClusterProcesses apache(
       ApacheRelease kafkaRelease,
@@ -62,8 +62,9 @@ public record SingleBrokerClusterProcesses(
               kafkaPort,
               "127.0.0.1:" + zooKeeperPort,
               brokerLines);
-      ServerProcess node =
-          KraftStandIn.combined(KraftServer.APACHE_3_9, properties, kafkaPort, kafkaJvm);
+      KraftServer server =
+          kafkaRelease.isAtLeast(4, 0) ? KraftServer.APACHE_4_4 : KraftServer.APACHE_3_9;
+      ServerProcess node = KraftStandIn.combined(server, properties, kafkaPort, kafkaJvm);
       return new SingleBrokerClusterProcesses(
           node, node, zooKeeperPort, kafkaPort, node.startTime());
     }

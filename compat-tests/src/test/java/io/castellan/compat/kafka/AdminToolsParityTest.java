@@ -1,7 +1,9 @@
 package io.castellan.compat.kafka;
 
+import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -32,6 +34,14 @@ class AdminToolsParityTest {
         SingleBrokerClusterProcesses.apache(
             ApacheRelease.KAFKA_3_9_2, WORKSPACE.directory("apache"), List.of()));
     PAIRS.add(SingleBrokerClusterProcesses.castellan(WORKSPACE.directory("castellan"), List.of()));
+    if (MetadataMode.isKraft()) {
+      // A new cluster has this default, as one of Apache Kafka 4.4 does.
+      try (KafkaTestSetupClient tools = new KafkaTestSetupClient()) {
+        String options =
+            "--entity-type brokers --entity-default --alter --add-config min.insync.replicas=1";
+        tools.run(ApacheCliTool.CONFIGS, PAIRS.get(0).bootstrap(), options);
+      }
+    }
   }
 
   @AfterAll

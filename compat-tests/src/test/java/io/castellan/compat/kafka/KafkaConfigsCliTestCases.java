@@ -36,7 +36,9 @@ final class KafkaConfigsCliTestCases {
     scenario.alterIpQuotas();
     scenario.alterBrokerConfigs();
     scenario.alterBrokerConfigsWithProvider(providerDirectory);
-    scenario.updateUnknownFeatures();
+    if (MetadataMode.isZooKeeper()) {
+      updateUnknownFeatures(recorder); // KraftFeaturesToolTest compares them with Apache Kafka 4.4.
+    }
     scenario.alterTopicConfigs();
     if (!recorder.release().isAtLeast(3, 0) && MetadataMode.isZooKeeper()) {
       scenario.alterQuotasThroughZooKeeper();
@@ -127,7 +129,7 @@ final class KafkaConfigsCliTestCases {
     configs(entity + " --describe");
   }
 
-  private void updateUnknownFeatures() {
+  static void updateUnknownFeatures(KafkaCliTranscriptRecorder recorder) {
     if (recorder.release().isAtLeast(3, 3)) {
       // Run kafka-features only from release 3.3 on, because earlier releases manage features
       // through ZooKeeper instead of a broker.

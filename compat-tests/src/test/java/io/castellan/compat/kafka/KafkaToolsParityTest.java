@@ -2,6 +2,7 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
@@ -28,6 +29,10 @@ class KafkaToolsParityTest {
     // against 3.9.2, so that both releases are covered.
     ApacheRelease apacheRelease =
         CompatibilityMatrix.isFull() ? ApacheRelease.KAFKA_3_9_2 : ApacheRelease.KAFKA_3_4_1;
+    if (MetadataMode.isKraft()) {
+      // The controller's defaults and error messages are those of this release.
+      apacheRelease = ApacheRelease.KAFKA_4_4_0;
+    }
     PAIRS.add(
         SingleBrokerClusterProcesses.apache(
             apacheRelease, WORKSPACE.directory("apache"), List.of()));

@@ -4,11 +4,12 @@ import static io.castellan.compat.harness.ApacheRelease.KAFKA_2_7_2;
 import static io.castellan.compat.harness.ApacheRelease.KAFKA_3_4_1;
 import static io.castellan.compat.harness.ApacheRelease.KAFKA_3_9_2;
 import static io.castellan.compat.harness.ApacheRelease.KAFKA_4_4_0;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
@@ -29,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ProcessLeakCheck.class)
 class KraftFeaturesToolTest {
   @Test
-  void eachReleaseDescribesTheSameFeatures(@TempDir Path directory) {
+  void eachReleasePrintsTheSame(@TempDir Path directory) {
     try (KraftCluster apache = cluster(directory.resolve("apache"));
         KraftCluster castellan = cluster(directory.resolve("castellan"))) {
       apache.format(KraftServer.APACHE_4_4);
@@ -37,11 +38,9 @@ class KraftFeaturesToolTest {
       castellan.format(KraftServer.CASTELLAN);
       castellan.startAll(KraftServer.CASTELLAN);
       for (ApacheRelease release : List.of(KAFKA_2_7_2, KAFKA_3_4_1, KAFKA_3_9_2, KAFKA_4_4_0)) {
-        try (KafkaTestSetupClient tools = new KafkaTestSetupClient(release)) {
-          String command = release.isAtLeast(3, 3) ? "describe" : "--describe";
-          String expected = features(tools, apache, command);
-          assertTrue(expected.contains("metadata.version"), expected);
-          assertEquals(expected, features(tools, castellan, command), release.version());
+        try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
+          CliTranscriptAssertions.assertEqual(
+              "$ ", transcript(tools, apache), transcript(tools, castellan));
         }
       }
     }
@@ -52,10 +51,13 @@ class KraftFeaturesToolTest {
         .add(Roles.COMBINED, 1);
   }
 
-  /** Leaves out the epoch, which is the offset that the metadata log has reached. */
-  private static String features(KafkaTestSetupClient tools, KraftCluster cluster, String command) {
-    return tools
-        .run(ApacheCliTool.FEATURES, cluster.bootstrap(), command)
-        .replaceAll("Epoch: \\d+", "");
+  private static String transcript(ApacheCliToolRunner tools, KraftCluster cluster) {
+    var recorder = new KafkaCliTranscriptRecorder(tools, cluster.bootstrap(), "");
+    String describe = tools.release().isAtLeast(3, 3) ? "describe" : "--describe";
+    // Leaves out the epoch, which is the offset that the metadata log has reached.
+    String features = recorder.run(ApacheCliTool.FEATURES, describe, "Feature: .*(?=Epoch)").out();
+    assertTrue(features.contains("metadata.version"), features);
+    KafkaConfigsCliTestCases.updateUnknownFeatures(recorder);
+    return recorder.transcript();
   }
 }
