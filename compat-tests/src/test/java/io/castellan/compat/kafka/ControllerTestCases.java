@@ -353,6 +353,11 @@ final class ControllerTestCases {
                             info.maxTimestamp() - info.issueTimestamp()))
                 .toList();
     record("describe tokens", describe);
+    // Apache's controller finds tokens in a cache, which it may fill later than the brokers do.
+    Await.until(
+        "the controller to know the token",
+        TIMEOUT,
+        () -> user.renewDelegationToken(token.hmac()).expiryTimestamp().get() > 0);
     for (String attempt : List.of("", " that has expired")) {
       record(
           "renew a token" + attempt,
