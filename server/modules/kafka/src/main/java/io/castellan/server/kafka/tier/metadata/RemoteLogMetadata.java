@@ -354,21 +354,24 @@ public final class RemoteLogMetadata implements AutoCloseable {
         Objects.requireNonNullElse(response, List.<MetadataClient.Fetched>of())) {
       PartitionReader reader = asked.remove(fetched.partition());
       if (reader != null && fetched.truncated()) {
-        log.warn(
-            "The metadata topic of tiered storage has lost records, as after an unclean leader"
-                + " election. Loading it again partition={}-{} offset={}",
-            TOPIC,
-            reader.index,
-            reader.position());
-        PartitionReader next = new PartitionReader(reader.index, lane);
-        next.onFailure("it has lost records"); // For the backoff.
-        readers.put(reader.index, next);
+        reload(reader);
       } else if (reader != null) {
         reader.onFetched(fetched);
       }
     }
     String reason = failure == null ? "its leader did not respond for it" : Retry.message(failure);
     asked.values().forEach(reader -> reader.onFailure(reason));
+  }
+
+  private void reload(PartitionReader reader) {
+    log.warn(
+        "The metadata topic of tiered storage has lost records, as after an unclean leader election. Loading it again partition={}-{} offset={}",
+        TOPIC,
+        reader.index,
+        reader.position());
+    PartitionReader next = new PartitionReader(reader.index, lane);
+    next.onFailure("it has lost records"); // For the backoff.
+    readers.put(reader.index, next);
   }
 
   private void publishProblem() {
@@ -413,6 +416,9 @@ public final class RemoteLogMetadata implements AutoCloseable {
     private Retry request = new Retry(lane);
     private @Nullable PartitionReader reader;
 
+    /** The reader's position before the first request, or -1. */
+    private long positionBefore = -1;
+
     Operation(RemotePartition partition, @Nullable Write write) {
       this.index = indexOf(partition);
       this.write = write;
@@ -423,6 +429,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
       PartitionReader current = Objects.requireNonNull(readers.get(index));
       if (current != reader) {
         reader = current;
+        positionBefore = -1;
         request = new Retry(lane); // An offset in a log that has lost records means nothing.
       }
       String badRecord = current.badRecord();
@@ -431,7 +438,14 @@ public final class RemoteLogMetadata implements AutoCloseable {
       }
       SegmentCache cache = current.loadedCache();
       if (cache != null) {
+        positionBefore = positionBefore < 0 ? current.position() : positionBefore;
         Long offset = request.poll(placement.leader(), this::send);
+        if (write != null && offset != null && offset <= positionBefore) {
+          // The record got an offset that has been read. A fetch need not notice if the epoch is
+          // the same.
+          reload(current);
+          return false;
+        }
         if (offset != null && current.hasReached(offset, placement.leaderEpoch())) {
           return complete(cache);
         }

@@ -64,8 +64,10 @@ final class Retry {
     return lane.clock().monotonicMs() >= dueMs;
   }
 
+  /** Also ends the backoff, because no timer runs without a cause. */
   void succeeded() {
     cause = null;
+    dueMs = Long.MIN_VALUE;
   }
 
   /** Delays the next attempt, by more the longer the failures have lasted. */
