@@ -203,6 +203,7 @@ public final class KafkaBroker implements AutoCloseable {
     DataLayers data = recoverLogs(network, directories, stored, tiering, onAllLogDirsFailed);
     if (tiering != null) {
       remoteLogs = tiering.start(stored.settings, lifecycle(), logCluster(network, data), runtime);
+      data.storage.partitions().topicStats().markTiered();
       monitoring().declare(remoteLogs::declareMetrics);
     }
     registerHandlers(network, stored, data, quorum);

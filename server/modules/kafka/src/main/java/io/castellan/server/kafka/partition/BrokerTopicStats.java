@@ -25,7 +25,18 @@ public final class BrokerTopicStats {
   public final LongAdder remoteSearches = new LongAdder();
   public final LongAdder expiredRemoteFetches = new LongAdder();
 
+  private volatile boolean tiered;
+
   BrokerTopicStats() {}
+
+  /** Has the counts for tiered storage exported. Call it before the metrics are declared. */
+  public void markTiered() {
+    tiered = true;
+  }
+
+  public boolean isTiered() {
+    return tiered;
+  }
 
   /**
    * Returns a topic's counters, which also update the totals. For a topic without a replica on this

@@ -21,6 +21,7 @@ import io.netty.util.concurrent.EventExecutor;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -124,21 +125,19 @@ public final class FetchHandler implements KafkaApiHandler<Fetch.Request, Fetch.
 
     // All delayed requests use the same purgatory metric names with different labels, so they are
     // registered here.
-    Map<String, IntSupplier> delayed =
-        Map.of(
-            "Fetch",
-            () -> Math.max(0, delayedCount.intValue()),
-            "Produce",
-            () -> registry.all().mapToInt(PartitionHandle::delayedProduceCount).sum(),
-            "RemoteFetch",
-            () -> Math.max(0, stats().remoteFetches.intValue()),
-            "RemoteListOffsets",
-            () -> Math.max(0, stats().remoteSearches.intValue()));
-    metrics.counter(
-        new MBeanNamePrefix("kafka.server", "DelayedRemoteFetchMetrics")
-            .metric("ExpiresPerSec", "Fetches that stopped waiting for tiered storage"),
-        "requests",
-        stats().expiredRemoteFetches::sum);
+    Map<String, IntSupplier> delayed = new TreeMap<>();
+    delayed.put("Fetch", () -> Math.max(0, delayedCount.intValue()));
+    delayed.put(
+        "Produce", () -> registry.all().mapToInt(PartitionHandle::delayedProduceCount).sum());
+    if (stats().isTiered()) {
+      delayed.put("RemoteFetch", () -> Math.max(0, stats().remoteFetches.intValue()));
+      delayed.put("RemoteListOffsets", () -> Math.max(0, stats().remoteSearches.intValue()));
+      metrics.counter(
+          new MBeanNamePrefix("kafka.server", "DelayedRemoteFetchMetrics")
+              .metric("ExpiresPerSec", "Fetches that stopped waiting for tiered storage"),
+          "requests",
+          stats().expiredRemoteFetches::sum);
+    }
     MBeanNamePrefix purgatory = new MBeanNamePrefix("kafka.server", "DelayedOperationPurgatory");
     PerEntityMetrics<String> operations =
         metrics.forEach(
