@@ -171,7 +171,12 @@ class TieredSwapTest {
       ConsumerRecord<byte[], byte[]> first =
           records.stream().filter(record -> record.timestamp() >= time).findFirst().orElseThrow();
       var found = topic.list(OffsetSpec.forTimestamp(time));
-      assertEquals(first.offset(), found.offset());
+      // The abort marker, which consumers do not see, may be stamped as late as the next record.
+      boolean isMarker =
+          found.offset() == first.offset() - 1
+              && found.timestamp() >= time
+              && records.stream().noneMatch(record -> record.offset() == found.offset());
+      assertEquals(isMarker ? first.offset() - 1 : first.offset(), found.offset());
       assertEquals(first.leaderEpoch(), found.leaderEpoch());
     }
     topic.assertReadable(records.get(100).offset());
