@@ -985,9 +985,7 @@ public final class PartitionLog {
     segments.scheduleDeletion(removed, nowMs + config.fileDeleteDelayMs());
   }
 
-  /**
-   * Writes the producer snapshot at a segment's base offset anew, because it is missing or damaged.
-   */
+  /** Rebuilds a missing or damaged producer snapshot at a segment's base offset. */
   public void rebuildSnapshot(long offset) {
     prepareForChange();
     ProducerStateManager replayed = new ProducerStateManager(topicPartition.toString());

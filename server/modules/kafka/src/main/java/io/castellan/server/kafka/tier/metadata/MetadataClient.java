@@ -27,7 +27,7 @@ final class MetadataClient implements AutoCloseable {
 
   private static final int TIMEOUT_MS = 10_000;
 
-  /** A partition that is needed anew waits this long for the next fetch. */
+  /** A newly watched partition waits up to this long for the next fetch. */
   private static final int FETCH_WAIT_MS = 500;
 
   private static final int FETCH_BYTES = 1 << 20;
