@@ -3,7 +3,7 @@ package io.castellan.server;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.kraft.StorageTool;
+import io.castellan.server.storagetool.StorageTool;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

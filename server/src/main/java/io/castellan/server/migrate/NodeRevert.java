@@ -1,8 +1,8 @@
 package io.castellan.server.migrate;
 
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
-import io.castellan.server.kraft.DerivedIds;
 import io.castellan.server.storage.DurableFileOps;
+import io.castellan.server.storagetool.DerivedIds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -32,7 +32,7 @@ import io.castellan.server.kafka.zk.data.ReassignmentZnode;
 import io.castellan.server.kafka.zk.data.ResourceAclZnode;
 import io.castellan.server.kafka.zk.data.TopicDeletionMarkerZnode;
 import io.castellan.server.kafka.zk.data.TopicZnode;
-import io.castellan.server.kraft.DerivedIds;
+import io.castellan.server.storagetool.DerivedIds;
 import io.castellan.zk.protocol.message.GetData;
 import java.util.ArrayList;
 import java.util.Collections;

@@ -7,12 +7,12 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooEnsemble;
 import io.castellan.server.config.ZooKeeperConnect;
+import io.castellan.server.ensemble.EmbeddedEnsemble;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.zk.membership.MisparsedZkChrootDetector;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
-import io.castellan.server.kraft.MetadataQuorum;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.ChannelSecurityInitializer;
@@ -139,7 +139,7 @@ public final class BrokerService implements Service {
           onAllLogDirsOffline);
     }
     if (quorumService != null) {
-      MetadataQuorum quorum = quorumService.quorum();
+      EmbeddedEnsemble quorum = quorumService.quorum();
       return KafkaBroker.start(
           config,
           ZkBrokerLifecycle.connector(quorum::zkServers),

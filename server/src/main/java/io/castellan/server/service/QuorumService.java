@@ -1,7 +1,7 @@
 package io.castellan.server.service;
 
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.kraft.MetadataQuorum;
+import io.castellan.server.ensemble.EmbeddedEnsemble;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.zk.ZooKeeperServer;
 import java.io.IOException;
@@ -10,11 +10,11 @@ import java.util.Objects;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** Runs the {@link MetadataQuorum} of a node with a KRaft-style config. */
+/** Runs the {@link EmbeddedEnsemble} of a node with a KRaft-style config. */
 public final class QuorumService implements Service {
   private final KraftConfig config;
   private final BiConsumer<Lane, Throwable> onLaneFailure;
-  private volatile @Nullable MetadataQuorum quorum;
+  private volatile @Nullable EmbeddedEnsemble quorum;
 
   public QuorumService(KraftConfig config, BiConsumer<Lane, Throwable> onLaneFailure) {
     this.config = config;
@@ -23,10 +23,10 @@ public final class QuorumService implements Service {
 
   @Override
   public void start() throws IOException, InterruptedException {
-    quorum = MetadataQuorum.start(config, onLaneFailure);
+    quorum = EmbeddedEnsemble.start(config, onLaneFailure);
   }
 
-  MetadataQuorum quorum() {
+  EmbeddedEnsemble quorum() {
     return Objects.requireNonNull(quorum, "The metadata quorum has not started");
   }
 
@@ -35,7 +35,7 @@ public final class QuorumService implements Service {
    * joined its cluster. Any thread may call this.
    */
   public @Nullable ZooKeeperServer server() {
-    MetadataQuorum started = quorum;
+    EmbeddedEnsemble started = quorum;
     return started == null ? null : started.server();
   }
 
@@ -47,7 +47,7 @@ public final class QuorumService implements Service {
 
   @Override
   public void close() {
-    MetadataQuorum started = quorum;
+    EmbeddedEnsemble started = quorum;
     if (started != null) {
       started.close();
     }

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.firststart;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kraft.ControllerAnswer.Kind;
+import io.castellan.server.firststart.ControllerAnswer.Kind;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

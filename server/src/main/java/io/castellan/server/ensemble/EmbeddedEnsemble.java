@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.ConfigException;
@@ -34,8 +34,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>One thread starts this object, and any thread may close it later.
  */
-public final class MetadataQuorum implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(MetadataQuorum.class);
+public final class EmbeddedEnsemble implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(EmbeddedEnsemble.class);
 
   private final KraftConfig config;
   private final Codecs codecs = Codecs.interpreted();
@@ -50,13 +50,13 @@ public final class MetadataQuorum implements AutoCloseable {
   private final Closer ports = new Closer();
 
   private final Closer resources = new Closer();
-  private volatile KraftClusterIdentity identity;
+  private volatile EnsembleIdentity identity;
   private @Nullable ZooKeeperServer server;
   private @Nullable QuorumDescriber describer;
 
-  private MetadataQuorum(KraftConfig config) throws IOException {
+  private EmbeddedEnsemble(KraftConfig config) throws IOException {
     this.config = config;
-    this.identity = KraftClusterIdentity.of(config);
+    this.identity = EnsembleIdentity.of(config);
     this.scramUsers = new ControllerScramUsers(config);
     this.security =
         new ControllerListenerSecurity(config.node().listeners(), scramUsers::configOf, codecs);
@@ -76,9 +76,9 @@ public final class MetadataQuorum implements AutoCloseable {
    *     node
    * @throws IOException if a port cannot be bound
    */
-  public static MetadataQuorum start(KraftConfig config, BiConsumer<Lane, Throwable> onFailure)
+  public static EmbeddedEnsemble start(KraftConfig config, BiConsumer<Lane, Throwable> onFailure)
       throws IOException, InterruptedException {
-    MetadataQuorum quorum = new MetadataQuorum(config);
+    EmbeddedEnsemble quorum = new EmbeddedEnsemble(config);
     try {
       quorum.startComponents(onFailure);
       return quorum;
@@ -110,7 +110,7 @@ public final class MetadataQuorum implements AutoCloseable {
           config.node().nodeId(),
           config.voters(),
           zooKeeper.disk().dataDir());
-      KraftStorageFileWriter.createEnsembleDir(config.directories());
+      EnsembleStorage.createEnsembleDir(config.directories());
       server =
           resources.add(
               ZooKeeperServer.start(
@@ -127,11 +127,11 @@ public final class MetadataQuorum implements AutoCloseable {
     listener.serve(ControllerHandshakeRequest.DESCRIBE_QUORUM, describer.service());
     sockets.forEach(ServerSocketListener::accept);
 
-    try (KraftClusterInitializer bootstrap =
-        new KraftClusterInitializer(config, zkServers(transport), connector.rejectedByMajority())) {
+    try (EnsembleInitializer bootstrap =
+        new EnsembleInitializer(config, zkServers(transport), connector.rejectedByMajority())) {
       identity = bootstrap.join(identity);
     }
-    KraftStorageFileWriter.recordCluster(config, identity);
+    EnsembleStorage.recordCluster(config, identity);
     log.info(
         "Joined the metadata quorum nodeId={} cluster={}",
         config.node().nodeId(),

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.storagetool;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;

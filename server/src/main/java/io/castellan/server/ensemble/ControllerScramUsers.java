@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.InitialScramUsers;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * contains a cluster id, the credentials from {@code kafka-storage.sh format --add-scram} and
  * {@code castellan.initial.scram.users} are used. Thread-safe.
  */
-final class ControllerScramUsers {
+public final class ControllerScramUsers {
   private static final int ITERATIONS = 4096;
   private static final int SALT_BYTES = 24;
 
@@ -36,7 +36,7 @@ final class ControllerScramUsers {
   /** Returns the credentials of a new cluster, by user and mechanism. */
   static Map<String, Map<String, String>> initialCredentials(KraftConfig config) {
     Map<String, Map<String, String>> users =
-        KraftStorageFileWriter.readScramCredentials(config.directories());
+        EnsembleStorage.readScramCredentials(config.directories());
     Settings settings = config.settings();
     ScramHash hash =
         ScramHash.forMechanismName(settings.getText("sasl.mechanism.controller.protocol"));
@@ -44,7 +44,7 @@ final class ControllerScramUsers {
   }
 
   /** Adds those credentials of {@code castellan.initial.scram.users} that {@code users} lacks. */
-  static Map<String, Map<String, String>> withListedUsers(
+  public static Map<String, Map<String, String>> withListedUsers(
       Map<String, Map<String, String>> users, Settings settings, List<ScramHash> hashes) {
     String listed = settings.originals().get(InitialScramUsers.KEY);
     if (listed == null) {

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.storagetool;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ServerPropertiesParser;
@@ -6,8 +6,8 @@ import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.config.kraft.KraftProperties;
 import io.castellan.server.kafka.common.UuidGenerator;
-import io.castellan.server.kraft.StorageToolOptions.Option;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.storagetool.StorageToolOptions.Option;
 import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * Writes the storage files of a node on the embedded ensemble, such as {@code meta.properties}.
  * Used by {@code kafka-storage.sh format} and at the node's first start.
  */
-final class KraftStorageFileWriter {
-  private static final Logger log = LoggerFactory.getLogger(KraftStorageFileWriter.class);
+public final class EnsembleStorage {
+  private static final Logger log = LoggerFactory.getLogger(EnsembleStorage.class);
 
   /**
    * The credentials from {@code format --add-scram}. Each line has a URL-encoded user name, a
@@ -33,13 +33,13 @@ final class KraftStorageFileWriter {
 
   private static final int SCRAM_FIELDS = 3;
 
-  private KraftStorageFileWriter() {}
+  private EnsembleStorage() {}
 
   /**
    * Records the identity of the joined cluster in the {@code meta.properties} of each of the node's
    * directories.
    */
-  static void recordCluster(KraftConfig config, KraftClusterIdentity cluster) {
+  static void recordCluster(KraftConfig config, EnsembleIdentity cluster) {
     KraftDataDirectoryContents directories = config.directories();
     for (Path directory : directories.contents().keySet()) {
       try {
@@ -98,7 +98,7 @@ final class KraftStorageFileWriter {
    * Writes the initial SCRAM credentials to disk. {@code users} maps each user name to that user's
    * credential for each mechanism.
    */
-  static void writeScramCredentials(
+  public static void writeScramCredentials(
       KraftDataDirectoryContents directories, Map<String, Map<String, String>> users) {
     StringBuilder text = new StringBuilder();
     users.forEach(

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.storagetool;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.storagetool;
 
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.ConfigException;

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.storagetool;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.Feature;
@@ -11,6 +11,8 @@ import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.config.kraft.KraftProperties;
 import io.castellan.server.config.kraft.QuorumVoter;
+import io.castellan.server.ensemble.ControllerScramUsers;
+import io.castellan.server.ensemble.EnsembleStorage;
 import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.format.BootstrapRecords;
 import io.castellan.server.kafka.format.DirectoryFormatter;
@@ -18,7 +20,7 @@ import io.castellan.server.kafka.raft.SnapshotFile;
 import io.castellan.server.kafka.raft.core.ReplicaKey;
 import io.castellan.server.kafka.raft.core.Voter;
 import io.castellan.server.kafka.raft.core.VoterSet;
-import io.castellan.server.kraft.StorageToolOptions.Option;
+import io.castellan.server.storagetool.StorageToolOptions.Option;
 import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -30,7 +32,7 @@ import java.util.stream.Stream;
 /**
  * The {@code format} command of {@code kafka-storage.sh}. It validates everything before it writes.
  */
-final class StorageFormatter {
+public final class StorageFormatter {
   private final KraftProperties node;
   private final Settings settings;
   private final StorageToolOptions options;
@@ -119,7 +121,8 @@ final class StorageFormatter {
   }
 
   /** Returns the snapshot header that founds a quorum of these voters and directory ids. */
-  static SnapshotFile.Header dynamicQuorum(KraftProperties node, Map<QuorumVoter, Uuid> voters) {
+  public static SnapshotFile.Header dynamicQuorum(
+      KraftProperties node, Map<QuorumVoter, Uuid> voters) {
     int level = Feature.KRAFT_VERSION.maxLevel();
     String listener = node.listeners().names().get(0);
     List<Voter> members = new ArrayList<>();
@@ -147,7 +150,7 @@ final class StorageFormatter {
           "--release-version and --feature have no effect on the embedded ensemble. Use kafka-features.sh to change a feature level once the cluster runs.");
     }
     if (!scram.isEmpty() && node.isController() && unformatted.contains(node.metadataDir())) {
-      KraftStorageFileWriter.writeScramCredentials(directories, scram);
+      EnsembleStorage.writeScramCredentials(directories, scram);
     }
     KraftMetaProperties meta =
         KraftMetaProperties.NONE.ownedBy(

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.server.config.HostPort;
@@ -27,7 +27,7 @@ final class ControllerConnector {
   private static final int MAX_RESPONSE_BYTES = 64 * 1024;
 
   private final ChannelSecurityInitializer security;
-  private final Supplier<KraftClusterIdentity> identity;
+  private final Supplier<EnsembleIdentity> identity;
   private final int controllerCount;
   private final Set<HostPort> rejecting = ConcurrentHashMap.newKeySet();
   private final CompletableFuture<String> rejectedByMajority = new CompletableFuture<>();
@@ -39,7 +39,7 @@ final class ControllerConnector {
    */
   ControllerConnector(
       ChannelSecurityInitializer security,
-      Supplier<KraftClusterIdentity> identity,
+      Supplier<EnsembleIdentity> identity,
       int controllerCount) {
     this.security = security;
     this.identity = identity;

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.QuorumVoter;
@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * @param voterIds the node ids of the voters, from which the ZooKeeper server ids are derived;
  *     empty on a broker-only node
  */
-record KraftClusterIdentity(String clusterId, String metadataId, String voterIds) {
-  static KraftClusterIdentity of(KraftConfig config) {
-    return new KraftClusterIdentity(
+public record EnsembleIdentity(String clusterId, String metadataId, String voterIds) {
+  static EnsembleIdentity of(KraftConfig config) {
+    return new EnsembleIdentity(
         Objects.requireNonNullElse(config.clusterId(), ""),
         Objects.requireNonNullElse(config.directories().metadataId(), ""),
         config.node().isController() ? QuorumVoter.ids(config.voters()).toString() : "");
@@ -25,7 +25,7 @@ record KraftClusterIdentity(String clusterId, String metadataId, String voterIds
    * Returns the reason why a node does not belong to this controller's cluster, or null if no
    * mismatch is found.
    */
-  @Nullable String conflictWith(KraftClusterIdentity node) {
+  @Nullable String conflictWith(EnsembleIdentity node) {
     if (differ(clusterId, node.clusterId)) {
       return foreignId(node.clusterId, clusterId);
     }
@@ -41,7 +41,7 @@ record KraftClusterIdentity(String clusterId, String metadataId, String voterIds
     return null;
   }
 
-  static String foreignId(String ofNode, String ofController) {
+  public static String foreignId(String ofNode, String ofController) {
     return "the node has the cluster id %s, but the controller has %s. Use the same CLUSTER_ID, or the same id in kafka-storage.sh format, for all nodes"
         .formatted(ofNode, ofController);
   }

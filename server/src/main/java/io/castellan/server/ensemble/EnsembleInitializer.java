@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.kraft.KraftConfig;
@@ -39,8 +39,8 @@ import org.slf4j.LoggerFactory;
  * initializes the cluster if the cluster is new. It then checks that the node's data belongs to
  * this cluster. Used by the startup thread.
  */
-final class KraftClusterInitializer implements AutoCloseable {
-  private static final Logger log = LoggerFactory.getLogger(KraftClusterInitializer.class);
+final class EnsembleInitializer implements AutoCloseable {
+  private static final Logger log = LoggerFactory.getLogger(EnsembleInitializer.class);
   private static final String METADATA_ID_PATH = ClusterIdZnode.PARENT + "/metadata_id";
   private static final int SESSION_TIMEOUT_MS = 10_000;
   private static final int PROGRESS_INTERVAL_SECONDS = 10;
@@ -57,7 +57,7 @@ final class KraftClusterInitializer implements AutoCloseable {
    *
    * @param rejected completes with the reason if the controllers reject this node
    */
-  KraftClusterInitializer(
+  EnsembleInitializer(
       KraftConfig config, ZkClientConnectionConfig servers, CompletableFuture<String> rejected) {
     this.config = config;
     this.rejected = rejected;
@@ -72,7 +72,7 @@ final class KraftClusterInitializer implements AutoCloseable {
    * @param local what the config and the data directories say about the cluster
    * @throws ConfigException if the node does not belong to the cluster or is rejected by it
    */
-  KraftClusterIdentity join(KraftClusterIdentity local) throws InterruptedException {
+  EnsembleIdentity join(EnsembleIdentity local) throws InterruptedException {
     while (!clusterExists()) {
       if (config.node().isController()) {
         create(local);
@@ -80,8 +80,8 @@ final class KraftClusterInitializer implements AutoCloseable {
       }
       await(changed);
     }
-    KraftClusterIdentity cluster =
-        new KraftClusterIdentity(
+    EnsembleIdentity cluster =
+        new EnsembleIdentity(
             ClusterIdZnode.decode(read(ClusterIdZnode.PATH)),
             new String(read(METADATA_ID_PATH), StandardCharsets.UTF_8),
             local.voterIds());
@@ -103,7 +103,7 @@ final class KraftClusterInitializer implements AutoCloseable {
    * Creates the new cluster's initial znodes in one multi. If several controllers try at once, one
    * succeeds and the others join its cluster.
    */
-  private void create(KraftClusterIdentity local) throws InterruptedException {
+  private void create(EnsembleIdentity local) throws InterruptedException {
     if (!local.metadataId().isEmpty()) {
       throw cannotJoin(
           "the node has been part of a cluster, but the quorum has no metadata. Check"

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;

@@ -1,9 +1,9 @@
-package io.castellan.server.kraft;
+package io.castellan.server.storagetool;
 
 import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kraft.StorageToolOptions.Option;
+import io.castellan.server.storagetool.StorageToolOptions.Option;
 import java.io.PrintStream;
 import java.util.Arrays;
 import java.util.EnumMap;

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.firststart;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
@@ -9,6 +9,8 @@ import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.config.kraft.KraftProperties;
 import io.castellan.server.config.kraft.QuorumVoter;
+import io.castellan.server.ensemble.ControllerScramUsers;
+import io.castellan.server.ensemble.EnsembleStorage;
 import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.format.BootstrapRecords;
 import io.castellan.server.kafka.format.DirectoryFormatter;
@@ -17,6 +19,7 @@ import io.castellan.server.kafka.raft.SnapshotReader;
 import io.castellan.server.kafka.raft.core.Voter;
 import io.castellan.server.storage.DirectoryLock;
 import io.castellan.server.storage.StorageException;
+import io.castellan.server.storagetool.StorageFormatter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -161,7 +164,7 @@ public final class FirstStart {
     }
     Map<String, Map<String, String>> users = scramUsers();
     if (!users.isEmpty()) {
-      KraftStorageFileWriter.writeScramCredentials(directories, users);
+      EnsembleStorage.writeScramCredentials(directories, users);
     }
     KraftMetaProperties meta =
         KraftMetaProperties.NONE.ownedBy(

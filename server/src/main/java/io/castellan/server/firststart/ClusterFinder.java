@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.firststart;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.ConfigException;
@@ -6,6 +6,8 @@ import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.QuorumVoter;
+import io.castellan.server.ensemble.ControllerHandshakeRequest;
+import io.castellan.server.ensemble.ControllerListener;
 import io.castellan.server.kafka.network.ControllerAuthHandler;
 import io.castellan.server.kafka.network.ListenerAuthConfig;
 import io.castellan.server.kafka.security.runtime.ControllerListenerSecurity;

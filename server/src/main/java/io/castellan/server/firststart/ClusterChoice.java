@@ -1,8 +1,9 @@
-package io.castellan.server.kraft;
+package io.castellan.server.firststart;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.ensemble.EnsembleIdentity;
+import io.castellan.server.firststart.ControllerAnswer.Kind;
 import io.castellan.server.kafka.common.UuidGenerator;
-import io.castellan.server.kraft.ControllerAnswer.Kind;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -121,7 +122,7 @@ final class ClusterChoice {
   }
 
   private ConfigException foreign(String clusterId) {
-    return new ConfigException(KraftClusterIdentity.foreignId(ownId, clusterId));
+    return new ConfigException(EnsembleIdentity.foreignId(ownId, clusterId));
   }
 
   private static ControllerAnswer raft(String clusterId) {

@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.ensemble;
 
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
@@ -32,11 +32,11 @@ import org.slf4j.LoggerFactory;
  * and belong to this cluster. Its connection is then passed to the handler of the protocol that it
  * requested. Thread-safe.
  */
-final class ControllerListener {
+public final class ControllerListener {
   private static final Logger log = LoggerFactory.getLogger(ControllerListener.class);
   private static final int HELLO_TIMEOUT_MS = 30_000;
 
-  private final Supplier<KraftClusterIdentity> identity;
+  private final Supplier<EnsembleIdentity> identity;
   private final @Nullable AuthorizerSettings authorizer;
   private final Codecs codecs;
   private final Map<String, ChannelHandler> services = new ConcurrentHashMap<>();
@@ -47,9 +47,7 @@ final class ControllerListener {
    * @param authorizer the authorizer config, or null if every authenticated principal is allowed
    */
   ControllerListener(
-      Supplier<KraftClusterIdentity> identity,
-      @Nullable AuthorizerSettings authorizer,
-      Codecs codecs) {
+      Supplier<EnsembleIdentity> identity, @Nullable AuthorizerSettings authorizer, Codecs codecs) {
     this.identity = identity;
     this.authorizer = authorizer;
     this.codecs = codecs;
@@ -79,7 +77,7 @@ final class ControllerListener {
         });
   }
 
-  static ServerSocketListener bind(
+  public static ServerSocketListener bind(
       NettyTransport transport, Endpoint endpoint, ChannelInitializer<Channel> initializer)
       throws IOException {
     return ServerSocketListener.bindPaused(
@@ -197,7 +195,7 @@ final class ControllerListener {
     }
   }
 
-  static Future<?> closeAfter(Channel channel, long delayMs) {
+  public static Future<?> closeAfter(Channel channel, long delayMs) {
     Runnable close = channel::close;
     return channel.eventLoop().schedule(close, delayMs, TimeUnit.MILLISECONDS);
   }

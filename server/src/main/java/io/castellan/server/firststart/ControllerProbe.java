@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.firststart;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
@@ -6,11 +6,13 @@ import io.castellan.kafka.protocol.message.DescribeCluster;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.ensemble.ControllerHandshakeRequest;
+import io.castellan.server.ensemble.EnsembleIdentity;
+import io.castellan.server.firststart.ControllerAnswer.Kind;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.kraft.ControllerAnswer.Kind;
 import io.castellan.server.net.Dialer;
 import io.castellan.server.net.NettyTransport;
 import io.netty.bootstrap.Bootstrap;
@@ -154,8 +156,7 @@ final class ControllerProbe implements AutoCloseable {
     public void channelActive(ChannelHandlerContext context) {
       var hello =
           new ControllerHandshakeRequest(
-              ControllerHandshakeRequest.DESCRIBE_QUORUM,
-              new KraftClusterIdentity(clusterId, "", ""));
+              ControllerHandshakeRequest.DESCRIBE_QUORUM, new EnsembleIdentity(clusterId, "", ""));
       context.writeAndFlush(ControllerHandshakeRequest.frame(context.alloc(), hello.text()));
     }
 

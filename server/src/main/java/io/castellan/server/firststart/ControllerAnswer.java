@@ -1,4 +1,4 @@
-package io.castellan.server.kraft;
+package io.castellan.server.firststart;
 
 /**
  * What a new node has learned from one controller.
