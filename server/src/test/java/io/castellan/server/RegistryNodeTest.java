@@ -20,6 +20,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.schemas.registry.core.RegistryJson;
@@ -229,7 +230,7 @@ class RegistryNodeTest {
       assertRefused(42205, "has written to it", registry.register("new", "N"));
     }
     try (Node node = start();
-        LogCluster.Client other = cluster(node).client(cluster(node).brokerId())) {
+        KafkaSender other = cluster(node).client(cluster(node).brokerId())) {
       String member = joinAsRegistry(other);
       assertRefused(42205, "member of group schema-registry", registry.register("new", "N"));
       other
@@ -249,7 +250,7 @@ class RegistryNodeTest {
     }
   }
 
-  private static String joinAsRegistry(LogCluster.Client broker) throws Exception {
+  private static String joinAsRegistry(KafkaSender broker) throws Exception {
     var find = new FindCoordinator.Request("schema-registry", (byte) 0, List.of());
     await(
         "the coordinator",

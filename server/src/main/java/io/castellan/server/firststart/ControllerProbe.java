@@ -67,13 +67,14 @@ final class ControllerProbe implements AutoCloseable {
   CompletableFuture<ControllerAnswer> ask() {
     var request = new DescribeCluster.Request(false, CONTROLLER_ENDPOINTS, false);
     return client
-        .sendAsync(KafkaCall.of(request, DescribeCluster.Response.class).since(1))
+        .async()
+        .send(KafkaCall.of(request, DescribeCluster.Response.class).since(1))
         .thenApply(this::onResponse)
         .exceptionallyCompose(this::onFailure);
   }
 
   private ControllerAnswer onResponse(DescribeCluster.Response response) {
-    client.tryNextAddress(); // If this answer does not settle it, another controller's may.
+    client.async().tryNextAddress(); // If this answer does not settle it, another controller's may.
 
     return response.errorCode() == ErrorCode.MISMATCHED_ENDPOINT_TYPE.code()
         ? new ControllerAnswer(

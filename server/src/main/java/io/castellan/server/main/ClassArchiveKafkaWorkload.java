@@ -107,7 +107,8 @@ final class ClassArchiveKafkaWorkload {
     var partition = new Produce.Request.PartitionProduceData(0, RecordsPayload.of(batch));
     var topic = new Produce.Request.TopicProduceData("", topicId, List.of(partition));
     return client
-        .sendAsync(
+        .async()
+        .send(
             KafkaCall.of(
                 new Produce.Request(null, ACKS_ALL, TIMEOUT_MS, List.of(topic)),
                 Produce.Response.class))
@@ -119,7 +120,8 @@ final class ClassArchiveKafkaWorkload {
     var partition =
         new Fetch.Request.Partition(0, -1, offset, -1, -1, MAX_BYTES, Uuid.ZERO, Long.MAX_VALUE);
     return client
-        .sendAsync(
+        .async()
+        .send(
             KafkaCall.of(
                 new Fetch.Request(
                     null,

@@ -20,6 +20,7 @@ import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment.State;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
@@ -219,11 +220,11 @@ class RemoteLogMetadataTest {
 
   /** Returns a view that outlives the broker, as that of another broker would. */
   private static LogCluster acrossRestarts() {
-    LogCluster.Client client =
-        new LogCluster.Client() {
+    KafkaSender client =
+        new KafkaSender() {
           @Override
           public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
-            LogCluster.Client once = cluster.logCluster().client(0);
+            KafkaSender once = cluster.logCluster().client(0);
             return once.send(call)
                 .orTimeout(5, SECONDS)
                 .whenComplete((result, failure) -> once.close());

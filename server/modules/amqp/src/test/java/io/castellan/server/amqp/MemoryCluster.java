@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import io.castellan.server.amqp.config.AmqpConfig;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.ElectableLog;
 import io.castellan.server.logs.LogCluster;
@@ -357,22 +358,22 @@ public final class MemoryCluster implements AutoCloseable {
     }
 
     @Override
-    public Client client(int brokerId) {
+    public KafkaSender client(int brokerId) {
       throw needsKafka();
     }
 
     @Override
-    public Client client(int brokerId, String clientId) {
+    public KafkaSender client(int brokerId, String clientId) {
       throw needsKafka();
     }
 
     @Override
-    public Client boundedClient(int brokerId, int maxResponseBytes) {
+    public KafkaSender boundedClient(int brokerId, int maxResponseBytes) {
       throw needsKafka();
     }
 
     @Override
-    public Client conditionalClient(int brokerId) {
+    public KafkaSender conditionalClient(int brokerId) {
       throw needsKafka();
     }
 

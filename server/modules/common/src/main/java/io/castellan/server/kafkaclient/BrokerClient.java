@@ -1,9 +1,12 @@
 package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.net.KafkaFrameEncoder;
 import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.kafkaclient.BrokerException.Kind;
 import io.castellan.server.net.Dialer;
 import io.castellan.server.net.NettyTransport;
 import io.netty.bootstrap.Bootstrap;
@@ -13,8 +16,11 @@ import io.netty.channel.ChannelInitializer;
 import io.netty.channel.ChannelOption;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.ArrayDeque;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -23,19 +29,35 @@ import org.jspecify.annotations.Nullable;
  * requests after a disconnect. Responses arrive in request order. Any thread may send; everything
  * else runs on the client's event loop.
  */
-public final class BrokerClient implements AutoCloseable {
+public final class BrokerClient implements KafkaSender {
+  /** Finds the broker at every connection attempt, so that its address may change. */
+  public interface Locator {
+    HostPort locate() throws IOException;
+  }
+
+  private record Waiter(
+      Consumer<BrokerApiVersions> onVersions, Consumer<BrokerException> onFailure) {}
+
   private final EventLoop loop;
   private final NettyTransport transport;
   private final Codecs codecs;
-  private final String host;
-  private final int port;
+  private final Locator locator;
   private final BrokerClientConfig config;
-  private final ArrayDeque<PendingBrokerRequest<?, ?>> unsent = new ArrayDeque<>();
+  private final ArrayDeque<PendingBrokerRequest<?>> unsent = new ArrayDeque<>();
   private final Dialer dialer = new Dialer();
   private @Nullable BrokerClientConnection connection;
   private Runnable disconnectListener = () -> {};
   private boolean connecting;
   private boolean closed;
+  private volatile String peer = "an unknown address";
+
+  /** What waits for the ApiVersions response, in order. */
+  private final ArrayDeque<Waiter> waiters = new ArrayDeque<>();
+
+  /** Forgotten at each disconnect, because the broker may come back as another release. */
+  private @Nullable BrokerApiVersions versions;
+
+  private @Nullable KafkaCall<?, ?> greeting;
 
   /**
    * Creates an unconnected client.
@@ -50,33 +72,138 @@ public final class BrokerClient implements AutoCloseable {
       String host,
       int port,
       BrokerClientConfig config) {
+    this(loop, transport, codecs, () -> new HostPort(host, port), config);
+    peer = host + ":" + port;
+  }
+
+  /** Creates an unconnected client that follows its broker to a new address. */
+  public BrokerClient(
+      EventLoop loop,
+      NettyTransport transport,
+      Codecs codecs,
+      Locator locator,
+      BrokerClientConfig config) {
     this.loop = loop;
     this.transport = transport;
     this.codecs = codecs;
-    this.host = host;
-    this.port = port;
+    this.locator = locator;
     this.config = config;
   }
 
+  /** Sends a call in the highest version that both sides support, after all earlier calls. */
+  @Override
+  public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
+    return sendTyped(call);
+  }
+
   /**
-   * Sends a request.
+   * Sends a request in a given version, which the broker must support. One of the callbacks runs,
+   * once, on the event loop.
    *
-   * @param version the API version, which the broker must support
-   * @param callback receives the response or the failure
+   * @param onResponse record batches in the response are valid only until it returns
    */
-  public <Q extends Record, R extends Record> void send(
+  public <R extends Record> void send(
       ApiKey api,
       int version,
-      Q request,
+      Record request,
       Class<R> responseType,
-      BrokerResponseCallback<R> callback) {
-    // The cast is safe, because the request is a Java record and record classes are final.
-    @SuppressWarnings("unchecked")
-    Class<Q> requestType = (Class<Q>) request.getClass();
-    PendingBrokerRequest<Q, R> pending =
+      Consumer<R> onResponse,
+      Consumer<BrokerException> onFailure) {
+    var pending =
         new PendingBrokerRequest<>(
-            api, version, request, requestType, responseType, callback, System.nanoTime());
+            api, version, request, responseType, onResponse, onFailure, System.nanoTime());
     loop.execute(() -> onSend(pending));
+  }
+
+  private <R extends Record, T> CompletableFuture<T> sendTyped(KafkaCall<R, T> call) {
+    CompletableFuture<R> response = new CompletableFuture<>();
+    // Attached before the request is sent, so that it runs while the response's buffer is valid.
+    CompletableFuture<T> result = response.thenApply(call.convert());
+    try {
+      negotiate(known -> submit(known, call, response), response::completeExceptionally);
+    } catch (RejectedExecutionException e) {
+      response.completeExceptionally(
+          new BrokerException(
+              Kind.NO_RESPONSE, call.api(), withBrokerAddress("client is shutting down")));
+    }
+    return result;
+  }
+
+  private <R extends Record> void submit(
+      BrokerApiVersions known, KafkaCall<R, ?> call, CompletableFuture<R> response) {
+    ApiKey api = call.api();
+    int version = known.choose(call);
+    if (version < 0) {
+      response.completeExceptionally(
+          new BrokerException(
+              Kind.UNSUPPORTED_VERSION, api, withBrokerAddress("does not support " + api)));
+      return;
+    }
+    try {
+      onSend(
+          new PendingBrokerRequest<>(
+              api,
+              version,
+              call.request().apply(version),
+              call.responseType(),
+              response::complete,
+              response::completeExceptionally,
+              System.nanoTime()));
+    } catch (RuntimeException e) {
+      response.completeExceptionally(e);
+    }
+  }
+
+  /** Like {@link #fetchVersions}, but asks only once on each connection. */
+  public void negotiate(
+      Consumer<BrokerApiVersions> onVersions, Consumer<BrokerException> onFailure) {
+    loop.execute(
+        () -> {
+          if (versions != null) {
+            onVersions.accept(versions);
+            return;
+          }
+          waiters.add(new Waiter(onVersions, onFailure));
+          if (waiters.size() == 1) {
+            fetchVersions(this::onNegotiated, this::failWaiters);
+          }
+        });
+  }
+
+  /**
+   * Sends ApiVersions in version 0, which every broker accepts. The callbacks run on the event
+   * loop.
+   */
+  public void fetchVersions(
+      Consumer<BrokerApiVersions> onVersions, Consumer<BrokerException> onFailure) {
+    send(
+        ApiKey.API_VERSIONS,
+        0,
+        new ApiVersions.Request("", "", null, -1),
+        ApiVersions.Response.class,
+        response -> onVersions.accept(new BrokerApiVersions(response.apiKeys())),
+        onFailure);
+  }
+
+  private void onNegotiated(BrokerApiVersions known) {
+    versions = known;
+    if (greeting != null) {
+      submit(known, greeting, new CompletableFuture<>());
+    }
+    while (!waiters.isEmpty()) {
+      waiters.remove().onVersions.accept(known);
+    }
+  }
+
+  private void failWaiters(BrokerException failure) {
+    while (!waiters.isEmpty()) {
+      waiters.remove().onFailure.accept(failure);
+    }
+  }
+
+  /** Sets a call that goes first on each connection that supports it. Its result is ignored. */
+  void setGreeting(KafkaCall<?, ?> call) {
+    loop.execute(() -> greeting = call);
   }
 
   /**
@@ -100,12 +227,15 @@ public final class BrokerClient implements AutoCloseable {
 
   /** Returns the broker's address for log lines. */
   public String peer() {
-    return host + ":" + port;
+    return peer;
   }
 
   /** Closes the connection and fails all outstanding requests. */
   @Override
   public void close() {
+    if (loop.isShuttingDown()) {
+      return; // The loop closes its channels.
+    }
     loop.execute(
         () -> {
           closed = true;
@@ -117,10 +247,10 @@ public final class BrokerClient implements AutoCloseable {
         });
   }
 
-  private void onSend(PendingBrokerRequest<?, ?> pending) {
+  private void onSend(PendingBrokerRequest<?> pending) {
     BrokerClientConnection current = connection;
     if (closed) {
-      pending.callback().onFailure(withBrokerAddress("client was closed"));
+      pending.fail(Kind.NO_RESPONSE, withBrokerAddress("client was closed"));
     } else if (current != null && !current.isDraining()) {
       current.send(pending);
     } else {
@@ -135,8 +265,16 @@ public final class BrokerClient implements AutoCloseable {
       // connections could be reordered.
       return;
     }
+    HostPort broker;
+    try {
+      broker = locator.locate();
+    } catch (IOException e) {
+      failUnsent(Kind.NO_RESPONSE, String.valueOf(e.getMessage()));
+      return;
+    }
+    peer = broker.host() + ":" + broker.port();
     connecting = true;
-    InetSocketAddress address = InetSocketAddress.createUnresolved(host, port);
+    InetSocketAddress address = InetSocketAddress.createUnresolved(broker.host(), broker.port());
     Bootstrap bootstrap =
         new Bootstrap()
             .group(loop)
@@ -164,12 +302,9 @@ public final class BrokerClient implements AutoCloseable {
   private void onConnectCompleted(Future<Channel> connected) {
     connecting = false;
     if (!connected.isSuccess()) {
-      String reason = "cannot be reached: " + connected.cause().getMessage();
-      if (Dialer.isRefusal(connected.cause())) {
-        failUnsent(pending -> pending.callback().onConnectionRefused(withBrokerAddress(reason)));
-      } else {
-        failUnsent(reason);
-      }
+      failUnsent(
+          Dialer.isRefusal(connected.cause()) ? Kind.CONNECTION_REFUSED : Kind.NO_RESPONSE,
+          withBrokerAddress("cannot be reached: " + connected.cause().getMessage()));
       return;
     }
     if (closed) {
@@ -182,7 +317,7 @@ public final class BrokerClient implements AutoCloseable {
       return;
     }
     connection = opened;
-    PendingBrokerRequest<?, ?> pending;
+    PendingBrokerRequest<?> pending;
     while ((pending = unsent.poll()) != null) {
       opened.send(pending);
     }
@@ -195,6 +330,7 @@ public final class BrokerClient implements AutoCloseable {
   void onClosed(BrokerClientConnection closedConnection) {
     if (connection == closedConnection) {
       connection = null;
+      versions = null;
       if (!closed) {
         disconnectListener.run();
       }
@@ -207,13 +343,13 @@ public final class BrokerClient implements AutoCloseable {
   }
 
   private void failUnsent(String reason) {
-    failUnsent(pending -> pending.callback().onFailure(withBrokerAddress(reason)));
+    failUnsent(Kind.NO_RESPONSE, withBrokerAddress(reason));
   }
 
-  private void failUnsent(Consumer<PendingBrokerRequest<?, ?>> failure) {
-    PendingBrokerRequest<?, ?> pending;
+  private void failUnsent(Kind kind, String message) {
+    PendingBrokerRequest<?> pending;
     while ((pending = unsent.poll()) != null) {
-      failure.accept(pending);
+      pending.fail(kind, message);
     }
   }
 

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.FrameTooLargeException;
 import io.castellan.kafka.protocol.ResponseHeader;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.kafka.protocol.schema.OutboundFrame;
+import io.castellan.server.kafkaclient.BrokerException.Kind;
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.SimpleChannelInboundHandler;
@@ -28,7 +29,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   private final BrokerClient client;
   private final Codecs codecs;
   private final BrokerClientConfig config;
-  private final ArrayDeque<PendingBrokerRequest<?, ?>> inFlight = new ArrayDeque<>();
+  private final ArrayDeque<PendingBrokerRequest<?>> inFlight = new ArrayDeque<>();
   private @Nullable ChannelHandlerContext context;
   private @Nullable ScheduledFuture<?> timeoutCheck;
   private @Nullable ScheduledFuture<?> drainTimer;
@@ -90,7 +91,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
   }
 
   /** Writes a request. Its callback receives the response or the failure. */
-  void send(PendingBrokerRequest<?, ?> pending) {
+  void send(PendingBrokerRequest<?> pending) {
     ChannelHandlerContext ctx = context;
     if (ctx == null || !ctx.channel().isActive()) {
       failAfterClose(pending);
@@ -102,10 +103,9 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
           pending.encode(
               ctx.alloc(), codecs, oldestCorrelationId + inFlight.size(), config.clientId());
     } catch (IllegalArgumentException encodeFailure) {
-      pending
-          .callback()
-          .onInvalidRequest(
-              pending.api() + " v" + pending.version() + ": " + encodeFailure.getMessage());
+      pending.fail(
+          Kind.INVALID_REQUEST,
+          pending.api() + " v" + pending.version() + ": " + encodeFailure.getMessage());
       return;
     }
     inFlight.add(pending);
@@ -121,7 +121,7 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
 
   @Override
   protected void channelRead0(ChannelHandlerContext ctx, ByteBuf frame) {
-    PendingBrokerRequest<?, ?> pending = inFlight.peek();
+    PendingBrokerRequest<?> pending = inFlight.peek();
     if (pending == null) {
       close("sent a response without a request");
       return;
@@ -139,19 +139,18 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     closeIfDone();
   }
 
-  private <R extends Record> void completeRequest(
-      PendingBrokerRequest<?, R> pending, ByteBuf frame) {
+  private <R extends Record> void completeRequest(PendingBrokerRequest<R> pending, ByteBuf frame) {
     R response;
     try {
       response = codecs.of(pending.responseType(), pending.version()).read(frame);
     } catch (DecodeException malformed) {
-      pending
-          .callback()
-          .onFailure(client.withBrokerAddress(pending.api() + ": " + malformed.getMessage()));
+      pending.fail(
+          Kind.NO_RESPONSE,
+          client.withBrokerAddress(pending.api() + ": " + malformed.getMessage()));
       close("sent a malformed response");
       return;
     }
-    pending.callback().onResponse(response);
+    pending.onResponse().accept(response);
   }
 
   @Override
@@ -159,21 +158,18 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
     String reason = cause.getMessage() == null ? cause.toString() : cause.getMessage();
     authenticationFailed |= cause instanceof SaslLoginException;
     // Responses arrive in order, so an oversized one belongs to the oldest request.
-    PendingBrokerRequest<?, ?> oversized =
+    PendingBrokerRequest<?> oversized =
         cause instanceof FrameTooLargeException ? inFlight.poll() : null;
     close(reason);
     if (oversized != null) {
-      oversized.callback().onResponseTooLarge(client.withBrokerAddress(reason));
+      oversized.fail(Kind.RESPONSE_TOO_LARGE, client.withBrokerAddress(reason));
     }
   }
 
-  private void failAfterClose(PendingBrokerRequest<?, ?> pending) {
-    String reason = client.withBrokerAddress(closeReason);
-    if (authenticationFailed) {
-      pending.callback().onAuthenticationFailure(reason);
-    } else {
-      pending.callback().onFailure(reason);
-    }
+  private void failAfterClose(PendingBrokerRequest<?> pending) {
+    pending.fail(
+        authenticationFailed ? Kind.AUTHENTICATION_FAILED : Kind.NO_RESPONSE,
+        client.withBrokerAddress(closeReason));
   }
 
   @Override
@@ -185,14 +181,14 @@ final class BrokerClientConnection extends SimpleChannelInboundHandler<ByteBuf> 
       drainTimer.cancel(false);
     }
     client.onClosed(this);
-    PendingBrokerRequest<?, ?> pending;
+    PendingBrokerRequest<?> pending;
     while ((pending = inFlight.poll()) != null) {
       failAfterClose(pending);
     }
   }
 
   private void checkTimeout() {
-    PendingBrokerRequest<?, ?> oldest = inFlight.peek();
+    PendingBrokerRequest<?> oldest = inFlight.peek();
     if (oldest != null) {
       long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - oldest.createdNanos());
       if (waitedMs > config.requestTimeoutMs()) {

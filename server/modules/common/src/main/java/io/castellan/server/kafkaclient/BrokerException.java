@@ -3,16 +3,20 @@ package io.castellan.server.kafkaclient;
 import io.castellan.kafka.protocol.ApiKey;
 import java.io.IOException;
 
-/** A request of a {@link BlockingKafkaClient} that got no response. */
+/** A request got no response. The message names the broker and the cause. */
 public final class BrokerException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  /** The failures of {@link BrokerResponseCallback}, and a broker that lacks the API version. */
+  /** Why there was no response. */
   public enum Kind {
+    /** The request may still have been executed. */
     NO_RESPONSE,
+    /** The broker's process is down. */
     CONNECTION_REFUSED,
     AUTHENTICATION_FAILED,
+    /** The request cannot be encoded, for example because a string is too long. */
     INVALID_REQUEST,
+    /** The response exceeds {@link BrokerClientConfig#maxResponseBytes}. */
     RESPONSE_TOO_LARGE,
     UNSUPPORTED_VERSION
   }
@@ -24,6 +28,11 @@ public final class BrokerException extends IOException {
     super(message);
     this.kind = kind;
     this.api = api;
+  }
+
+  @Override
+  public String getMessage() {
+    return String.valueOf(super.getMessage());
   }
 
   public Kind kind() {

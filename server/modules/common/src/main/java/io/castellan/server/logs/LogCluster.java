@@ -1,6 +1,6 @@
 package io.castellan.server.logs;
 
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
 import java.nio.file.Path;
@@ -66,14 +66,6 @@ public interface LogCluster {
     DELETE,
     READ,
     WRITE
-  }
-
-  /** A connection to one broker, which answers in order. It reconnects for the next call. */
-  interface Client extends AutoCloseable {
-    <T> CompletableFuture<T> send(KafkaCall<?, T> call);
-
-    @Override
-    void close();
   }
 
   int brokerId();
@@ -153,20 +145,20 @@ public interface LogCluster {
   boolean isAuthorized(String user, InetAddress client, Access access, String topic);
 
   /** Returns a new client of a broker's inter-broker listener. The broker may be this one. */
-  Client client(int brokerId);
+  KafkaSender client(int brokerId);
 
   /** Like {@link #client(int)}, but a larger response fails its call before it takes any memory. */
-  Client boundedClient(int brokerId, int maxResponseBytes);
+  KafkaSender boundedClient(int brokerId, int maxResponseBytes);
 
   /** Returns a new client with a client id of its own, for quotas and request logs. */
-  Client client(int brokerId, String clientId);
+  KafkaSender client(int brokerId, String clientId);
 
   /**
    * Like {@link #client(int)}, but a batch that it produces is appended only if its base offset is
    * the log's end offset. Otherwise the error is OFFSET_OUT_OF_RANGE. Apache Kafka and older
    * versions refuse every base offset but 0 with INVALID_RECORD.
    */
-  Client conditionalClient(int brokerId);
+  KafkaSender conditionalClient(int brokerId);
 
   /**
    * Opens a byte stream to the server beside another broker, over the inter-broker listener and

@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.amqp.broker.Worker;
 import io.castellan.server.amqp.catalog.InternalTopic;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
 import java.util.HashMap;
@@ -31,7 +32,7 @@ final class Leaders implements AutoCloseable {
 
   final Worker worker;
   final LogCluster cluster;
-  private final Map<Integer, LogCluster.Client> clients = new HashMap<>();
+  private final Map<Integer, KafkaSender> clients = new HashMap<>();
   private final int maxResponseBytes;
   private boolean closed;
 
@@ -150,7 +151,7 @@ final class Leaders implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    clients.values().forEach(LogCluster.Client::close);
+    clients.values().forEach(KafkaSender::close);
     clients.clear();
   }
 }

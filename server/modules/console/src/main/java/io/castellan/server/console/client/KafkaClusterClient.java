@@ -259,7 +259,8 @@ public final class KafkaClusterClient implements AutoCloseable {
       connection.close();
     }
     return connection
-        .sendAsync(call)
+        .async()
+        .send(call)
         .exceptionallyCompose(
             e ->
                 CompletableFuture.failedFuture(

@@ -3,13 +3,13 @@ package io.castellan.server.kafka.broker;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.group.ConsumerOffsetsTopic;
-import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.share.coordinator.ShareGroupStateTopic;
+import io.castellan.server.kafkaclient.BrokerApiVersions;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.lane.Lane;
 import java.util.HashMap;
@@ -212,10 +212,10 @@ final class GroupProtocolCheck implements AutoCloseable {
       retryProbe(broker);
       return;
     }
-    BrokerApiVersions.fetch(
-        client,
+    // Not the versions that the connection remembers: it may have outlived the broker's process.
+    client.fetchVersions(
         versions -> lane.execute(() -> onApiVersions(broker, versions)),
-        reason -> lane.execute(() -> retryProbe(broker)));
+        failure -> lane.execute(() -> retryProbe(broker)));
   }
 
   private void retryProbe(BrokerImage broker) {
@@ -236,7 +236,7 @@ final class GroupProtocolCheck implements AutoCloseable {
           broker.id(),
           versions.usableVersion(ApiKey.UPDATE_METADATA, UPDATE_METADATA_VERSION_3_4)
               >= UPDATE_METADATA_VERSION_3_4);
-      if (!versions.maxVersions().containsKey(ApiKey.SHARE_FETCH)) {
+      if (!versions.supports(ApiKey.SHARE_FETCH)) {
         withoutShareSupport.add(broker.id());
       }
       logBlockingBrokers(cluster.get());

@@ -1,9 +1,7 @@
 package io.castellan.server.kafka.interbroker;
 
-import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.lane.Lane;
 
 /**
@@ -86,29 +84,8 @@ public final class BrokerLivenessProbe {
       return;
     }
     probing = true;
-    client.send(
-        ApiKey.API_VERSIONS,
-        0,
-        new ApiVersions.Request("", "", null, -1),
-        ApiVersions.Response.class,
-        new BrokerResponseCallback<ApiVersions.Response>() {
-          @Override
-          public void onResponse(ApiVersions.Response response) {
-            lane.execute(BrokerLivenessProbe.this::onAlive);
-          }
-
-          @Override
-          public void onConnectionRefused(String reason) {
-            lane.execute(BrokerLivenessProbe.this::onRefused);
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            // This failure does not show that the broker is down; only a refused connection does.
-            // Probe again later.
-            lane.execute(() -> scheduleProbe(SLOW_RETRY_MS));
-          }
-        });
+    client.fetchVersions(
+        versions -> lane.execute(this::onAlive), failure -> lane.execute(() -> onFailure(failure)));
   }
 
   private void onAlive() {
@@ -121,7 +98,12 @@ public final class BrokerLivenessProbe {
     }
   }
 
-  private void onRefused() {
+  private void onFailure(BrokerException failure) {
+    if (failure.kind() != BrokerException.Kind.CONNECTION_REFUSED) {
+      // Only a refused connection shows that the broker is down.
+      scheduleProbe(SLOW_RETRY_MS);
+      return;
+    }
     refusals += everResponded || lane.clock().monotonicMs() >= graceDeadlineMs ? 1 : 0;
     if (refusals == REFUSAL_THRESHOLD && !stopped) {
       listener.onDown();

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.kafkaclient.BrokerApiVersions;
 
 /**
  * The API versions of the requests between the controller and brokers. They follow from {@code

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.interbroker;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.kafkaclient.BrokerApiVersions;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.ListenerSecurity;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
@@ -26,9 +27,11 @@ import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.ElectableLog;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.RecordLog;
@@ -162,7 +165,7 @@ public final class BrokerLogCluster implements LogCluster {
       return CompletableFuture.completedFuture(
           ensembleVoters > 0 && 2 * (ensembleVoters - nodesDown - 1) <= ensembleVoters);
     }
-    Client self = client(brokerId());
+    KafkaSender self = client(brokerId());
     return self.send(VoterCheck.call())
         .whenComplete((response, failure) -> self.close())
         .thenApply(response -> VoterCheck.isCritical(response, brokerId()));
@@ -309,33 +312,23 @@ public final class BrokerLogCluster implements LogCluster {
   }
 
   @Override
-  public Client client(int brokerId) {
+  public KafkaSender client(int brokerId) {
     return boundedClient(brokerId, clientConfig.maxResponseBytes());
   }
 
   @Override
-  public Client boundedClient(int brokerId, int maxResponseBytes) {
-    var bounded =
-        new BrokerClientConfig(
-            clientConfig.clientId(),
-            clientConfig.connectTimeoutMs(),
-            REQUEST_TIMEOUT_MS,
-            maxResponseBytes);
-    return new OrderedClient(
-        brokerId,
-        () -> endpoint(brokerId, listener),
-        network.transport(),
-        network.codecs(),
-        bounded);
+  public KafkaSender boundedClient(int brokerId, int maxResponseBytes) {
+    return client(
+        brokerId, clientConfig.clientId(), listener, network.transport(), maxResponseBytes);
   }
 
   @Override
-  public Client conditionalClient(int brokerId) {
+  public KafkaSender conditionalClient(int brokerId) {
     return client(brokerId, CONDITIONAL_CLIENT_ID);
   }
 
   @Override
-  public Client client(int brokerId, String clientId) {
+  public KafkaSender client(int brokerId, String clientId) {
     return client(brokerId, clientId, listener, network.transport());
   }
 
@@ -343,7 +336,7 @@ public final class BrokerLogCluster implements LogCluster {
    * Returns what connects, given a broker id and a client id, to another listener with a client's
    * credentials.
    */
-  public BiFunction<Integer, String, Client> clientsAs(
+  public BiFunction<Integer, String, KafkaSender> clientsAs(
       String otherListener, KafkaClientSecurityConfig security) throws IOException {
     ListenerSecurity.Sasl sasl = config.listeners().security(otherListener).sasl();
     SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
@@ -361,16 +354,30 @@ public final class BrokerLogCluster implements LogCluster {
     return (brokerId, clientId) -> client(brokerId, clientId, otherListener, transport);
   }
 
-  private Client client(
+  private KafkaSender client(
       int brokerId, String clientId, String listenerName, NettyTransport transport) {
-    BrokerClientConfig named =
+    return client(brokerId, clientId, listenerName, transport, config.sockets().requestMaxBytes());
+  }
+
+  private KafkaSender client(
+      int brokerId,
+      String clientId,
+      String listenerName,
+      NettyTransport transport,
+      int maxResponseBytes) {
+    return new BrokerClient(
+        transport.eventLoops().next(),
+        transport,
+        network.codecs(),
+        () -> {
+          BrokerEndpoint endpoint = endpoint(brokerId, listenerName);
+          if (endpoint == null) {
+            throw new IOException("Broker " + brokerId + " is not available");
+          }
+          return new HostPort(endpoint.host(), endpoint.port());
+        },
         new BrokerClientConfig(
-            clientId,
-            clientConfig.connectTimeoutMs(),
-            REQUEST_TIMEOUT_MS,
-            config.sockets().requestMaxBytes());
-    return new OrderedClient(
-        brokerId, () -> endpoint(brokerId, listenerName), transport, network.codecs(), named);
+            clientId, clientConfig.connectTimeoutMs(), REQUEST_TIMEOUT_MS, maxResponseBytes));
   }
 
   @Override

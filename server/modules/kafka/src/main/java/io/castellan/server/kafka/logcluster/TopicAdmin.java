@@ -14,6 +14,7 @@ import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.MetadataStore;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
 import java.util.List;
@@ -45,13 +46,13 @@ final class TopicAdmin {
   private final BrokerConfig brokerConfig;
   private final MetadataCache metadata;
   private final MetadataStore store;
-  private final IntFunction<LogCluster.Client> clients;
+  private final IntFunction<KafkaSender> clients;
 
   TopicAdmin(
       BrokerConfig brokerConfig,
       MetadataCache metadata,
       MetadataStore store,
-      IntFunction<LogCluster.Client> clients) {
+      IntFunction<KafkaSender> clients) {
     this.brokerConfig = brokerConfig;
     this.metadata = metadata;
     this.store = store;
@@ -201,7 +202,7 @@ final class TopicAdmin {
   private CompletableFuture<Void> askController(
       String action, String topic, KafkaCall<?, ErrorCode> call) {
     CompletableFuture<Void> result = new CompletableFuture<>();
-    LogCluster.Client controller = clients.apply(metadata.image().controllerId());
+    KafkaSender controller = clients.apply(metadata.image().controllerId());
     var unused =
         controller
             .send(call)

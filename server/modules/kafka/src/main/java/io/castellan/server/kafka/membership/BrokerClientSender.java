@@ -2,9 +2,8 @@ package io.castellan.server.kafka.membership;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.AlterPartition;
-import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.lane.Lane;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
@@ -17,8 +16,6 @@ import org.jspecify.annotations.Nullable;
 public final class BrokerClientSender implements AlterPartitionManager.Sender {
   private final Supplier<@Nullable BrokerClient> controller;
   private final Lane lane;
-  private @Nullable BrokerClient negotiatedClient;
-  private int version;
 
   /**
    * Creates the sender. The supplier is called on the lane, and returns null if there is no
@@ -37,39 +34,26 @@ public final class BrokerClientSender implements AlterPartitionManager.Sender {
     BrokerClient client = controller.get();
     if (client == null) {
       done.accept(null);
-    } else if (client != negotiatedClient) {
-      // The inter-broker protocol version does not determine which versions the controller
-      // supports.
-      BrokerApiVersions.fetch(
-          client,
-          supported ->
-              lane.execute(
-                  () -> {
-                    negotiatedClient = client;
-                    version =
-                        supported.usableVersion(
-                            ApiKey.ALTER_PARTITION, ApiKey.ALTER_PARTITION.maxVersion());
-                    send(request, maxVersion, done);
-                  }),
-          reason -> lane.execute(() -> done.accept(null)));
-    } else {
-      int usable = Math.min(version, maxVersion);
-      client.send(
-          ApiKey.ALTER_PARTITION,
-          usable,
-          request.apply(usable),
-          AlterPartition.Response.class,
-          new BrokerResponseCallback<AlterPartition.Response>() {
-            @Override
-            public void onResponse(AlterPartition.Response response) {
-              lane.execute(() -> done.accept(response));
-            }
-
-            @Override
-            public void onFailure(String reason) {
-              lane.execute(() -> done.accept(null));
-            }
-          });
+      return;
     }
+    Consumer<BrokerException> onFailure = failure -> lane.execute(() -> done.accept(null));
+    // The inter-broker protocol version does not determine which versions the controller supports.
+    client.negotiate(
+        supported ->
+            lane.execute(
+                () -> {
+                  int version =
+                      supported.usableVersion(
+                          ApiKey.ALTER_PARTITION,
+                          Math.min(maxVersion, ApiKey.ALTER_PARTITION.maxVersion()));
+                  client.send(
+                      ApiKey.ALTER_PARTITION,
+                      version,
+                      request.apply(version),
+                      AlterPartition.Response.class,
+                      response -> lane.execute(() -> done.accept(response)),
+                      onFailure);
+                }),
+        onFailure);
   }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.raft;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.raft.core.QuorumConfig;
@@ -8,6 +9,8 @@ import io.castellan.server.kafka.raft.core.RaftRequest;
 import io.castellan.server.kafka.raft.core.RaftResponse;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.BrokerException;
+import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -38,7 +41,7 @@ final class RaftConnections implements RaftNetwork {
   private final RequestEncoder encoder;
   private final Executor lane;
   private final LongSupplier nowMs;
-  private final Map<Route, PeerConnection> connections = new HashMap<>();
+  private final Map<Route, BrokerClient> connections = new HashMap<>();
   private final Map<HostPort, Long> nextWarningMs = new HashMap<>();
   private final Set<HostPort> foreign = new HashSet<>();
 
@@ -66,30 +69,33 @@ final class RaftConnections implements RaftNetwork {
             || (request instanceof RaftRequest.Fetch fetch && fetch.maxWaitMs() > 0);
     Route route = new Route(address, fetches);
     boolean isNew = !connections.containsKey(route);
-    PeerConnection connection =
-        connections.computeIfAbsent(
-            route, key -> new PeerConnection(clients.apply(address, clientConfig)));
-    connection.send(
-        encoder.encode(request),
-        response ->
-            lane.execute(
-                () -> {
-                  if (isNew && request instanceof RaftRequest.Versions) {
-                    // The address came from an admin client, and may never become a voter's.
-                    close(connections.remove(route));
-                  } else {
-                    report(address, request, response);
-                  }
-                  if (request instanceof RaftRequest.Fetch
-                      && response.error() != ErrorCode.NETWORK_EXCEPTION
-                      && !response.isOk()
-                      && !response.leader().hasLeader()) {
-                    // A bootstrap name may resolve to several addresses, including this node's or
-                    // that of a controller that is cut off.
-                    connection.tryNextAddress();
-                  }
-                  callback.accept(response, nowMs.getAsLong());
-                }));
+    BrokerClient connection =
+        connections.computeIfAbsent(route, key -> clients.apply(address, clientConfig));
+    KafkaCall<?, RaftResponse> call = encoder.encode(request);
+    connection
+        .send(call)
+        .exceptionally(failure -> toResponse(call.api(), failure.getCause()))
+        .thenAccept(
+            response ->
+                lane.execute(
+                    () -> {
+                      if (isNew && request instanceof RaftRequest.Versions) {
+                        // The address came from an admin client, and may never become a voter's.
+                        close(connections.remove(route));
+                      } else {
+                        report(address, request, response);
+                      }
+                      if (request instanceof RaftRequest.Fetch
+                          && response.error() != ErrorCode.NETWORK_EXCEPTION
+                          && !response.isOk()
+                          && !response.leader().hasLeader()) {
+                        // A bootstrap name may resolve to several addresses, including this node's
+                        // or
+                        // that of a controller that is cut off.
+                        connection.tryNextAddress();
+                      }
+                      callback.accept(response, nowMs.getAsLong());
+                    }));
   }
 
   /** Returns the controllers whose last answer was that they belong to another cluster. */
@@ -139,13 +145,34 @@ final class RaftConnections implements RaftNetwork {
   }
 
   void close() {
-    connections.values().forEach(PeerConnection::close);
+    connections.values().forEach(BrokerClient::close);
     connections.clear();
   }
 
-  private static void close(@Nullable PeerConnection connection) {
+  private static void close(@Nullable BrokerClient connection) {
     if (connection != null) {
       connection.close();
     }
+  }
+
+  private static RaftResponse toResponse(ApiKey api, @Nullable Throwable cause) {
+    if (!(cause instanceof BrokerException failure)) {
+      return networkError(
+          cause instanceof IndexOutOfBoundsException
+              ? "its " + api + " response has no partition"
+              : String.valueOf(cause));
+    }
+    return switch (failure.kind()) {
+      case UNSUPPORTED_VERSION ->
+          RaftResponse.of(ErrorCode.UNSUPPORTED_VERSION, RaftResponse.Flag.EMPTY);
+      case CONNECTION_REFUSED ->
+          RaftResponse.of(ErrorCode.NETWORK_EXCEPTION, RaftResponse.Flag.CONNECTION_REFUSED);
+      // The message starts with the address, which is logged anyway.
+      default -> networkError(failure.getMessage().replaceFirst(".*?: ", ""));
+    };
+  }
+
+  private static RaftResponse networkError(String reason) {
+    return RaftResponse.of(ErrorCode.NETWORK_EXCEPTION, new RaftResponse.Message(reason));
   }
 }

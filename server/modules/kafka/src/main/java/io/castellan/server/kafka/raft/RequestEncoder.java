@@ -3,7 +3,6 @@ package io.castellan.server.kafka.raft;
 import static io.castellan.server.kafka.raft.MetadataLog.TOPIC;
 import static io.castellan.server.kafka.raft.MetadataLog.TOPIC_ID;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AddRaftVoter;
 import io.castellan.kafka.protocol.message.ApiVersions;
@@ -25,6 +24,7 @@ import io.castellan.server.kafka.raft.core.RaftResponse;
 import io.castellan.server.kafka.raft.core.RaftResponse.Flag;
 import io.castellan.server.kafka.raft.core.ReplicaKey;
 import io.castellan.server.kafka.raft.core.Voter;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -37,18 +37,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Turns the core's requests into Kafka's, each with the way to read its response. Thread-safe. */
 final class RequestEncoder {
-  /**
-   * A request that is ready for any version of its API.
-   *
-   * @param minVersion the lowest version that can express it
-   * @param decode copies what it keeps; throws IndexOutOfBoundsException if the partition is absent
-   */
-  record Call<R extends Record>(
-      ApiKey api,
-      int minVersion,
-      IntFunction<Record> request,
-      Class<R> responseType,
-      Function<R, RaftResponse> decode) {}
 
   private final String clusterId;
   private final String listener;
@@ -58,7 +46,7 @@ final class RequestEncoder {
     this.listener = config.listener();
   }
 
-  Call<?> encode(RaftRequest request) {
+  KafkaCall<?, RaftResponse> encode(RaftRequest request) {
     if (request instanceof RaftRequest.Fetch fetch) {
       return fetch(fetch);
     } else if (request instanceof RaftRequest.FetchSnapshot fetch) {
@@ -81,7 +69,7 @@ final class RequestEncoder {
     throw new IllegalArgumentException("Only admin clients send " + request);
   }
 
-  private Call<Fetch.Response> fetch(RaftRequest.Fetch fetch) {
+  private KafkaCall<?, RaftResponse> fetch(RaftRequest.Fetch fetch) {
     int id = fetch.replica().id();
     Fetch.Request.Partition partition =
         new Fetch.Request.Partition(
@@ -93,8 +81,7 @@ final class RequestEncoder {
             fetch.maxBytes(),
             fetch.replica().directoryId(),
             fetch.highWatermark());
-    return new Call<>(
-        ApiKey.FETCH,
+    return call(
         12,
         version ->
             new Fetch.Request(
@@ -135,7 +122,7 @@ final class RequestEncoder {
         body);
   }
 
-  private Call<FetchSnapshot.Response> fetchSnapshot(RaftRequest.FetchSnapshot fetch) {
+  private KafkaCall<?, RaftResponse> fetchSnapshot(RaftRequest.FetchSnapshot fetch) {
     FetchSnapshot.Request.PartitionSnapshot partition =
         new FetchSnapshot.Request.PartitionSnapshot(
             0,
@@ -144,8 +131,7 @@ final class RequestEncoder {
                 fetch.snapshot().offset(), fetch.snapshot().epoch()),
             fetch.position(),
             fetch.replica().directoryId());
-    return new Call<>(
-        ApiKey.FETCH_SNAPSHOT,
+    return call(
         0,
         version ->
             new FetchSnapshot.Request(
@@ -171,7 +157,7 @@ final class RequestEncoder {
         });
   }
 
-  private Call<Vote.Response> vote(RaftRequest.Vote vote) {
+  private KafkaCall<?, RaftResponse> vote(RaftRequest.Vote vote) {
     Vote.Request.PartitionData partition =
         new Vote.Request.PartitionData(
             0,
@@ -182,8 +168,7 @@ final class RequestEncoder {
             vote.logEnd().epoch(),
             vote.logEnd().offset(),
             vote.preVote());
-    return new Call<>(
-        ApiKey.VOTE,
+    return call(
         vote.preVote() ? 2 : 0,
         version ->
             new Vote.Request(
@@ -204,12 +189,11 @@ final class RequestEncoder {
         });
   }
 
-  private Call<BeginQuorumEpoch.Response> beginEpoch(RaftRequest.BeginEpoch begin) {
+  private KafkaCall<?, RaftResponse> beginEpoch(RaftRequest.BeginEpoch begin) {
     BeginQuorumEpoch.Request.PartitionData partition =
         new BeginQuorumEpoch.Request.PartitionData(
             0, begin.voter().directoryId(), begin.leader().leaderId(), begin.leader().epoch());
-    return new Call<>(
-        ApiKey.BEGIN_QUORUM_EPOCH,
+    return call(
         0,
         version ->
             new BeginQuorumEpoch.Request(
@@ -234,7 +218,7 @@ final class RequestEncoder {
         });
   }
 
-  private Call<EndQuorumEpoch.Response> endEpoch(RaftRequest.EndEpoch end) {
+  private KafkaCall<?, RaftResponse> endEpoch(RaftRequest.EndEpoch end) {
     EndQuorumEpoch.Request.PartitionData partition =
         new EndQuorumEpoch.Request.PartitionData(
             0,
@@ -244,8 +228,7 @@ final class RequestEncoder {
             end.successors().stream()
                 .map(key -> new EndQuorumEpoch.Request.ReplicaInfo(key.id(), key.directoryId()))
                 .toList());
-    return new Call<>(
-        ApiKey.END_QUORUM_EPOCH,
+    return call(
         0,
         version ->
             new EndQuorumEpoch.Request(
@@ -269,9 +252,8 @@ final class RequestEncoder {
         });
   }
 
-  private Call<UpdateRaftVoter.Response> updateVoter(int epoch, Voter voter) {
-    return new Call<>(
-        ApiKey.UPDATE_RAFT_VOTER,
+  private KafkaCall<?, RaftResponse> updateVoter(int epoch, Voter voter) {
+    return call(
         0,
         version ->
             new UpdateRaftVoter.Request(
@@ -288,9 +270,8 @@ final class RequestEncoder {
         r -> topLevel(r.errorCode()));
   }
 
-  private Call<AddRaftVoter.Response> addVoter(RaftRequest.AddVoter add) {
-    return new Call<>(
-        ApiKey.ADD_RAFT_VOTER,
+  private KafkaCall<?, RaftResponse> addVoter(RaftRequest.AddVoter add) {
+    return call(
         add.ackWhenCommitted() ? 0 : 1,
         version ->
             new AddRaftVoter.Request(
@@ -306,18 +287,16 @@ final class RequestEncoder {
         r -> topLevel(r.errorCode()));
   }
 
-  private Call<RemoveRaftVoter.Response> removeVoter(ReplicaKey key) {
-    return new Call<>(
-        ApiKey.REMOVE_RAFT_VOTER,
+  private KafkaCall<?, RaftResponse> removeVoter(ReplicaKey key) {
+    return call(
         0,
         version -> new RemoveRaftVoter.Request(clusterId, key.id(), key.directoryId()),
         RemoveRaftVoter.Response.class,
         r -> topLevel(r.errorCode()));
   }
 
-  private static Call<ApiVersions.Response> versions() {
-    return new Call<>(
-        ApiKey.API_VERSIONS,
+  private static KafkaCall<?, RaftResponse> versions() {
+    return call(
         3,
         version -> new ApiVersions.Request("castellan", "unknown", null, -1),
         ApiVersions.Response.class,
@@ -361,5 +340,18 @@ final class RequestEncoder {
     return records instanceof BufferedRecords buffered
         ? Unpooled.wrappedBuffer(ByteBufUtil.getBytes(buffered.buffer()))
         : Unpooled.EMPTY_BUFFER;
+  }
+
+  /**
+   * Returns a call that is ready for any version of its API from the lowest that can express it.
+   *
+   * @param decode copies what it keeps; throws IndexOutOfBoundsException if the partition is absent
+   */
+  private static <R extends Record> KafkaCall<?, RaftResponse> call(
+      int minVersion,
+      IntFunction<Record> request,
+      Class<R> responseType,
+      Function<R, RaftResponse> decode) {
+    return KafkaCall.byVersion(request, responseType).since(minVersion).map(decode);
   }
 }

@@ -12,7 +12,7 @@ import io.castellan.server.auth.PasswordSaslClientLogin;
 import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
@@ -253,22 +253,12 @@ class InterBrokerClientTest {
         new StopReplica.Request(
             1, false, controllerEpoch, -1, false, List.of(), List.of(), List.of()),
         StopReplica.Response.class,
-        new BrokerResponseCallback<>() {
-          @Override
-          public void onResponse(StopReplica.Response response) {
-            outcome.complete(response.errorCode());
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            outcome.completeExceptionally(new IOException(reason));
-          }
-
-          @Override
-          public void onResponseTooLarge(String reason) {
-            onFailure(TOO_LARGE + reason);
-          }
-        });
+        response -> outcome.complete(response.errorCode()),
+        failure ->
+            outcome.completeExceptionally(
+                new IOException(
+                    (failure.kind() == BrokerException.Kind.RESPONSE_TOO_LARGE ? TOO_LARGE : "")
+                        + failure.getMessage())));
     return outcome;
   }
 

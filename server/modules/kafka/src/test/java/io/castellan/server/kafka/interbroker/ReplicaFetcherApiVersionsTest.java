@@ -4,7 +4,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.server.config.InterBrokerVersion;
+import io.castellan.server.kafkaclient.BrokerApiVersions;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -49,7 +51,7 @@ class ReplicaFetcherApiVersionsTest {
    */
   @Test
   void rejectsLeaderThatCannotReportDivergingEpoch() {
-    BrokerApiVersions old = new BrokerApiVersions(Map.of(ApiKey.FETCH, 11));
+    BrokerApiVersions old = upTo(Map.of(ApiKey.FETCH, 11));
     assertNull(ReplicaFetcherApiVersions.of(InterBrokerVersion.of("3.9")).limitedTo(old));
     ReplicaFetcherApiVersions configured =
         ReplicaFetcherApiVersions.of(InterBrokerVersion.of("2.6"));
@@ -58,7 +60,7 @@ class ReplicaFetcherApiVersionsTest {
         new ReplicaFetcherApiVersions(12, 3, 8),
         ReplicaFetcherApiVersions.of(InterBrokerVersion.of("3.9"))
             .limitedTo(
-                new BrokerApiVersions(
+                upTo(
                     Map.of(
                         ApiKey.FETCH,
                         12,
@@ -66,5 +68,15 @@ class ReplicaFetcherApiVersionsTest {
                         3,
                         ApiKey.LIST_OFFSETS,
                         8))));
+  }
+
+  private static BrokerApiVersions upTo(Map<ApiKey, Integer> max) {
+    return new BrokerApiVersions(
+        max.entrySet().stream()
+            .map(
+                api ->
+                    new ApiVersions.Response.ApiVersion(
+                        api.getKey().id(), (short) 0, api.getValue().shortValue()))
+            .toList());
   }
 }

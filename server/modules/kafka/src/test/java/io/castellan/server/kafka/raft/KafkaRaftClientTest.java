@@ -26,7 +26,6 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourceType;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.metrics.MetricRegistry;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.simulation.files.FaultyDisk;
@@ -398,17 +397,8 @@ class KafkaRaftClientTest {
           api.maxVersion(),
           request,
           responseType,
-          new BrokerResponseCallback<>() {
-            @Override
-            public void onResponse(R response) {
-              result.complete(response);
-            }
-
-            @Override
-            public void onFailure(String reason) {
-              result.completeExceptionally(new IOException(reason));
-            }
-          });
+          result::complete,
+          result::completeExceptionally);
       return result.join();
     }
   }

@@ -3,13 +3,13 @@ package io.castellan.server.kafka.kraft.client;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
-import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.schema.Api;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.raft.core.LeaderAndEpoch;
+import io.castellan.server.kafkaclient.BrokerApiVersions;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.lane.Lane;
 import java.io.IOException;
 import java.util.LinkedHashSet;
@@ -41,7 +41,7 @@ public final class ControllerChannel implements AutoCloseable {
      * @param version the highest version of the request that both sides know
      * @throws IllegalArgumentException if the controller cannot take it
      */
-    Record build(int version, ControllerVersions versions);
+    Record build(int version, BrokerApiVersions versions);
   }
 
   /** Why a request got no response. */
@@ -67,8 +67,8 @@ public final class ControllerChannel implements AutoCloseable {
   private final Set<Call<?>> backingOff = new LinkedHashSet<>();
   private @Nullable BrokerClient client;
   private @Nullable LeaderAndEpoch connectedTo;
-  private @Nullable ControllerVersions versions;
-  private Consumer<ControllerVersions> onVersions = known -> {};
+  private @Nullable BrokerApiVersions versions;
+  private Consumer<BrokerApiVersions> onVersions = known -> {};
   private boolean closed;
 
   /**
@@ -82,7 +82,7 @@ public final class ControllerChannel implements AutoCloseable {
   }
 
   /** Sets the callback for the API versions of each controller that this channel connects to. */
-  public void onVersions(Consumer<ControllerVersions> listener) {
+  public void onVersions(Consumer<BrokerApiVersions> listener) {
     lane.execute(() -> onVersions = listener);
   }
 
@@ -186,7 +186,7 @@ public final class ControllerChannel implements AutoCloseable {
       }
       if (controllers.isLocal()) {
         send(
-            ControllerVersions.OWN,
+            BrokerApiVersions.OWN,
             (version, body) ->
                 controllers.callLocal(
                     new RequestHeader(api, version.shortValue(), 0, config.clientId()),
@@ -202,26 +202,29 @@ public final class ControllerChannel implements AutoCloseable {
         send(
             versions,
             (version, body) ->
-                remote.send(api, version, body, responseType, callback(remote, this::complete)));
+                remote.send(
+                    api,
+                    version,
+                    body,
+                    responseType,
+                    response -> lane.execute(() -> complete(response)),
+                    retrier(remote)));
       } else {
-        remote.send(
-            ApiKey.API_VERSIONS,
-            0,
-            new ApiVersions.Request("", "", null, -1),
-            ApiVersions.Response.class,
-            callback(
-                remote,
-                response -> {
-                  if (remote == client) {
-                    versions = ControllerVersions.of(response);
-                    onVersions.accept(versions);
-                  }
-                  attempt();
-                }));
+        remote.negotiate(
+            accepted ->
+                lane.execute(
+                    () -> {
+                      if (remote == client) {
+                        versions = accepted;
+                        onVersions.accept(accepted);
+                      }
+                      attempt();
+                    }),
+            retrier(remote));
       }
     }
 
-    private void send(ControllerVersions accepted, BiConsumer<Integer, Record> sender) {
+    private void send(BrokerApiVersions accepted, BiConsumer<Integer, Record> sender) {
       int version = accepted.nearest(api, api.maxVersion());
       Record body;
       try {
@@ -237,25 +240,15 @@ public final class ControllerChannel implements AutoCloseable {
       sender.accept(version, body);
     }
 
-    private <T extends Record> BrokerResponseCallback<T> callback(
-        BrokerClient remote, Consumer<T> onSuccess) {
-      return new BrokerResponseCallback<>() {
-        @Override
-        public void onResponse(T response) {
-          lane.execute(() -> onSuccess.accept(response));
-        }
-
-        @Override
-        public void onFailure(String reason) {
+    private Consumer<BrokerException> retrier(BrokerClient remote) {
+      return failure ->
           lane.execute(
               () -> {
                 if (remote == client) {
                   disconnect(); // The next process at this address may be another release.
                 }
-                retry(reason);
+                retry(failure.getMessage());
               });
-        }
-      };
     }
 
     private void complete(@Nullable R response) {

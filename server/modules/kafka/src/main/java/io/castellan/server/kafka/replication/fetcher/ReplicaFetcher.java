@@ -7,12 +7,11 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.interbroker.ReplicaFetcherApiVersions;
 import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.NextReplicaFetcherStep;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.logs.LogCluster;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
@@ -432,8 +431,7 @@ final class ReplicaFetcher {
       return;
     }
     requestInFlight = true;
-    BrokerApiVersions.fetch(
-        connection,
+    connection.negotiate(
         supported -> {
           requestInFlight = false;
           versions = config.versions().limitedTo(supported);
@@ -447,10 +445,7 @@ final class ReplicaFetcher {
             maybeSendRequest();
           }
         },
-        reason -> {
-          requestInFlight = false;
-          onFailure(reason);
-        });
+        this::onNoResponse);
   }
 
   private List<PartitionFetchState> select(Predicate<PartitionFetchState> filter) {
@@ -512,28 +507,25 @@ final class ReplicaFetcher {
         version,
         request,
         responseType,
-        new BrokerResponseCallback<R>() {
-          @Override
-          public void onResponse(R response) {
-            requestInFlight = false;
-            lastFailure = "";
-            // Keep partitionsInProgress above zero while the response is handed to the partitions.
-            // Otherwise a partition that finishes at once could trigger the next request before the
-            // others have received their data.
-            partitionsInProgress++;
-            if (!closed) {
-              consumer.accept(response);
-            }
-            partitionsInProgress--;
-            maybeSendRequest();
+        response -> {
+          requestInFlight = false;
+          lastFailure = "";
+          // Keep partitionsInProgress above zero while the response is handed to the partitions.
+          // Otherwise a partition that finishes at once could trigger the next request before the
+          // others have received their data.
+          partitionsInProgress++;
+          if (!closed) {
+            consumer.accept(response);
           }
+          partitionsInProgress--;
+          maybeSendRequest();
+        },
+        this::onNoResponse);
+  }
 
-          @Override
-          public void onFailure(String reason) {
-            requestInFlight = false;
-            ReplicaFetcher.this.onFailure(reason);
-          }
-        });
+  private void onNoResponse(BrokerException failure) {
+    requestInFlight = false;
+    onFailure(failure.getMessage());
   }
 
   private void onFailure(String reason) {

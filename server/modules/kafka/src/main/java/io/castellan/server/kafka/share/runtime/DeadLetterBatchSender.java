@@ -14,7 +14,6 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.Consumer;
@@ -91,20 +90,13 @@ public final class DeadLetterBatchSender {
                         new Produce.Request.PartitionProduceData(
                             partitionIndex, RecordsPayload.of(batch)))))),
         Produce.Response.class,
-        new BrokerResponseCallback<Produce.Response>() {
-          @Override
-          public void onResponse(Produce.Response response) {
-            callback.accept(
-                errorText(
-                    ErrorCode.forCode(
-                        response.responses().get(0).partitionResponses().get(0).errorCode())));
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            callback.accept(reason);
-          }
-        });
+        response -> {
+          callback.accept(
+              errorText(
+                  ErrorCode.forCode(
+                      response.responses().get(0).partitionResponses().get(0).errorCode())));
+        },
+        failure -> callback.accept(failure.getMessage()));
   }
 
   private static String errorText(ErrorCode error) {

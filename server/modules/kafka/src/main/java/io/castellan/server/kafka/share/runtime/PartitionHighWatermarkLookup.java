@@ -10,7 +10,6 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -136,25 +135,18 @@ public final class PartitionHighWatermarkLookup {
         VERSION,
         new ListOffsets.Request(-1, (byte) 0, requestTopics, 0),
         ListOffsets.Response.class,
-        new BrokerResponseCallback<ListOffsets.Response>() {
-          @Override
-          public void onResponse(ListOffsets.Response response) {
-            for (ListOffsets.Response.TopicResponse topic : response.topics()) {
-              for (ListOffsets.Response.PartitionResponse partitionResponse : topic.partitions()) {
-                if (partitionResponse.errorCode() == ErrorCode.NONE.code()) {
-                  offsets.put(
-                      new TopicPartition(topic.name(), partitionResponse.partitionIndex()),
-                      partitionResponse.offset());
-                }
+        response -> {
+          for (ListOffsets.Response.TopicResponse topic : response.topics()) {
+            for (ListOffsets.Response.PartitionResponse partitionResponse : topic.partitions()) {
+              if (partitionResponse.errorCode() == ErrorCode.NONE.code()) {
+                offsets.put(
+                    new TopicPartition(topic.name(), partitionResponse.partitionIndex()),
+                    partitionResponse.offset());
               }
             }
-            onComplete.run();
           }
-
-          @Override
-          public void onFailure(String reason) {
-            onComplete.run();
-          }
-        });
+          onComplete.run();
+        },
+        failure -> onComplete.run());
   }
 }

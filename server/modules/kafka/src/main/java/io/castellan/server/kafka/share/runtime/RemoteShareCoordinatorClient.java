@@ -14,7 +14,6 @@ import io.castellan.server.kafka.share.partition.SharePartitionKey;
 import io.castellan.server.kafka.share.partition.SharePartitionStateBatch;
 import io.castellan.server.kafka.share.partition.SharePartitionStateUpdate;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -50,22 +49,20 @@ public final class RemoteShareCoordinatorClient {
         api.maxVersion(),
         request,
         type,
-        new BrokerResponseCallback<R>() {
-          @Override
-          public void onResponse(R response) {
-            P partition = partitionOf.apply(response);
-            if (partition == null) {
-              onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
-            } else {
-              onPartition.accept(partition);
-            }
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            log.debug("Request to the share coordinator failed api={} reason={}", api, reason);
+        response -> {
+          P partition = partitionOf.apply(response);
+          if (partition == null) {
             onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
+          } else {
+            onPartition.accept(partition);
           }
+        },
+        failure -> {
+          log.debug(
+              "Request to the share coordinator failed api={} reason={}",
+              api,
+              failure.getMessage());
+          onError.accept(ErrorCode.COORDINATOR_NOT_AVAILABLE);
         });
   }
 

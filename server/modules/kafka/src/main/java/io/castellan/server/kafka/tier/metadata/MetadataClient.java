@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.logs.LogCluster;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -45,16 +45,15 @@ final class MetadataClient implements AutoCloseable {
   record Fetched(
       int partition, int leaderEpoch, ErrorCode error, boolean truncated, byte[] batches) {}
 
-  private final IntFunction<LogCluster.Client> newConsumer;
-  private final IntFunction<LogCluster.Client> newProducer;
+  private final IntFunction<KafkaSender> newConsumer;
+  private final IntFunction<KafkaSender> newProducer;
 
   // Each leader has two connections, so that writes do not wait behind a fetch.
-  private final Map<Integer, LogCluster.Client> consumers = new HashMap<>();
-  private final Map<Integer, LogCluster.Client> producers = new HashMap<>();
+  private final Map<Integer, KafkaSender> consumers = new HashMap<>();
+  private final Map<Integer, KafkaSender> producers = new HashMap<>();
 
   /** Takes what connects to a broker by its id. */
-  MetadataClient(
-      IntFunction<LogCluster.Client> newConsumer, IntFunction<LogCluster.Client> newProducer) {
+  MetadataClient(IntFunction<KafkaSender> newConsumer, IntFunction<KafkaSender> newProducer) {
     this.newConsumer = newConsumer;
     this.newProducer = newProducer;
   }
@@ -164,7 +163,7 @@ final class MetadataClient implements AutoCloseable {
 
   @Override
   public void close() {
-    consumers.values().forEach(LogCluster.Client::close);
-    producers.values().forEach(LogCluster.Client::close);
+    consumers.values().forEach(KafkaSender::close);
+    producers.values().forEach(KafkaSender::close);
   }
 }

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.tier.metadata;
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
-import io.castellan.server.logs.LogCluster;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ public final class MetadataScan {
    * @param commitsFirst whether to write a record first, which a leader that is cut off cannot
    */
   public MetadataScan(
-      IntFunction<LogCluster.Client> brokers, List<Integer> leaders, boolean commitsFirst) {
+      IntFunction<KafkaSender> brokers, List<Integer> leaders, boolean commitsFirst) {
     this.client = new MetadataClient(brokers, brokers);
     this.leaders = leaders;
     this.commitsFirst = commitsFirst;

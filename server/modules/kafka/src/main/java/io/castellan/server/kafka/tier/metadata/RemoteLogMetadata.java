@@ -8,6 +8,7 @@ import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentAdded;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentId;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentUpdated;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment.State;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.Placement;
@@ -75,7 +76,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
 
   /** Opens a connection to a broker. */
   public interface Dialer {
-    LogCluster.Client dial(int brokerId, String clientId);
+    KafkaSender dial(int brokerId, String clientId);
   }
 
   /** Like the other constructor, but reads and writes through the given connections. */

@@ -8,7 +8,7 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.logs.LogCluster;
+import io.castellan.server.kafkaclient.KafkaSender;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -18,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -130,18 +129,7 @@ final class LiveTopics {
     return found.errorCode() == 0 ? found.offset() : -1;
   }
 
-  LogCluster.Client client(int brokerId) {
-    BlockingKafkaClient client = Objects.requireNonNull(brokers.get(brokerId));
-    return new LogCluster.Client() {
-      @Override
-      public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
-        return client.sendAsync(call);
-      }
-
-      @Override
-      public void close() {
-        client.close();
-      }
-    };
+  KafkaSender client(int brokerId) {
+    return Objects.requireNonNull(brokers.get(brokerId)).async();
   }
 }

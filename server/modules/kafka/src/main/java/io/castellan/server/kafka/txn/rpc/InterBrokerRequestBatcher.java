@@ -1,9 +1,7 @@
 package io.castellan.server.kafka.txn.rpc;
 
 import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.server.kafka.interbroker.ApiVersionNegotiator;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -79,7 +77,6 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
   private final BrokerClient client;
   private final Executor loop;
   private final Protocol<K, E, R> protocol;
-  private final ApiVersionNegotiator apiVersion;
   private final ArrayDeque<E> waiting = new ArrayDeque<>();
   private boolean requestInFlight;
 
@@ -92,7 +89,6 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
     this.client = client;
     this.loop = loop;
     this.protocol = protocol;
-    this.apiVersion = new ApiVersionNegotiator(client, protocol.api(), protocol.maxVersion());
   }
 
   /**
@@ -112,16 +108,20 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
       return;
     }
     requestInFlight = true;
-    apiVersion.negotiate(
-        version -> {
+    client.negotiate(
+        supported -> {
+          int version = supported.usableVersion(protocol.api(), protocol.maxVersion());
           if (protocol.supports(version)) {
             send(version);
           } else {
             completeWaiting(protocol::completeUnsupported);
           }
         },
-        reason -> {
-          log.debug("Failed to negotiate the API version api={} reason={}", protocol.api(), reason);
+        failure -> {
+          log.debug(
+              "Failed to negotiate the API version api={} reason={}",
+              protocol.api(),
+              failure.getMessage());
           completeWaiting(protocol::fail);
         });
   }
@@ -145,18 +145,14 @@ final class InterBrokerRequestBatcher<K, E, R extends Record> {
         version,
         protocol.buildRequest(inFlight.values()),
         protocol.responseType(),
-        new BrokerResponseCallback<R>() {
-          @Override
-          public void onResponse(R response) {
-            protocol.handleResponse(response, inFlight);
-            finishRequest(inFlight.values());
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            log.debug("Inter-broker request failed api={} reason={}", protocol.api(), reason);
-            finishRequest(inFlight.values());
-          }
+        response -> {
+          protocol.handleResponse(response, inFlight);
+          finishRequest(inFlight.values());
+        },
+        failure -> {
+          log.debug(
+              "Inter-broker request failed api={} reason={}", protocol.api(), failure.getMessage());
+          finishRequest(inFlight.values());
         });
   }
 

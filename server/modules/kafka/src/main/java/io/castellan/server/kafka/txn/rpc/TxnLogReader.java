@@ -221,7 +221,7 @@ public final class TxnLogReader {
   private static <T> T call(BrokerClient client, int version, KafkaCall<?, T> call)
       throws ReadException {
     try {
-      return BlockingKafkaClient.send(client, version, call);
+      return BlockingKafkaClient.await(client.send(call.versions(version, version)));
     } catch (IOException e) {
       throw new ReadException(ErrorCode.NETWORK_EXCEPTION);
     } catch (InterruptedException e) {

@@ -8,11 +8,9 @@ import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerToBrokerQueue;
-import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.interbroker.BrokerLivenessProbe;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import java.util.HashMap;
 import java.util.Map;
@@ -145,8 +143,7 @@ final class BrokerChannel {
 
   /** Fetches the broker's supported API versions and then sends the request. */
   private void negotiateVersions(ControllerToBrokerQueue.QueuedRequest queued) {
-    BrokerApiVersions.fetch(
-        client,
+    client.negotiate(
         supported ->
             lane.execute(
                 () -> {
@@ -155,7 +152,7 @@ final class BrokerChannel {
                     send(queued);
                   }
                 }),
-        reason -> lane.execute(() -> onFailed(queued, ApiKey.API_VERSIONS, reason)));
+        failure -> lane.execute(() -> onFailed(queued, ApiKey.API_VERSIONS, failure.getMessage())));
   }
 
   private void send(ControllerToBrokerQueue.QueuedRequest queued) {
@@ -215,18 +212,11 @@ final class BrokerChannel {
         version,
         request,
         responseType,
-        new BrokerResponseCallback<R>() {
-          @Override
-          public void onResponse(R response) {
-            Runnable completion = responseReader.apply(response);
-            lane.execute(() -> onCompleted(completion));
-          }
-
-          @Override
-          public void onFailure(String reason) {
-            lane.execute(() -> onFailed(queued, api, reason));
-          }
-        });
+        response -> {
+          Runnable completion = responseReader.apply(response);
+          lane.execute(() -> onCompleted(completion));
+        },
+        failure -> lane.execute(() -> onFailed(queued, api, failure.getMessage())));
   }
 
   private void onCompleted(Runnable completion) {

@@ -8,7 +8,6 @@ import io.castellan.server.kafka.interbroker.ControllerRpcVersions;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.zk.controller.BrokerMembershipConfig;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.concurrent.CompletableFuture;
@@ -113,24 +112,18 @@ final class ControlledShutdownRequester {
         version,
         new ControlledShutdown.Request(controllerClient.brokerId(), controllerClient.brokerEpoch()),
         ControlledShutdown.Response.class,
-        new BrokerResponseCallback<ControlledShutdown.Response>() {
-          @Override
-          public void onResponse(ControlledShutdown.Response response) {
-            ErrorCode error = ErrorCode.forCode(response.errorCode());
-            int remaining = response.remainingPartitions().size();
-            lane.execute(() -> onAttemptResult(attempt, error, remaining));
-          }
-
-          @Override
-          public void onFailure(String reason) {
+        response -> {
+          ErrorCode error = ErrorCode.forCode(response.errorCode());
+          int remaining = response.remainingPartitions().size();
+          lane.execute(() -> onAttemptResult(attempt, error, remaining));
+        },
+        failure ->
             lane.execute(
                 () -> {
                   if (isCurrentAttempt(attempt)) {
-                    retry(reason);
+                    retry(failure.getMessage());
                   }
-                });
-          }
-        });
+                }));
   }
 
   private void onAttemptResult(int attempt, ErrorCode error, int remaining) {

@@ -1,13 +1,11 @@
 package io.castellan.server.kafka.zk.membership;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AllocateProducerIds;
-import io.castellan.server.kafka.interbroker.BrokerApiVersions;
 import io.castellan.server.kafka.txn.core.ProducerIdBlock;
 import io.castellan.server.kafka.txn.core.ProducerIdBlockAllocator;
 import io.castellan.server.kafkaclient.BrokerClient;
-import io.castellan.server.kafkaclient.BrokerResponseCallback;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.function.Consumer;
@@ -70,7 +68,7 @@ final class RpcProducerIdAllocator implements ProducerIdBlockAllocator {
   }
 
   /** One pending request to the controller for a block of producer IDs. Owned by the lane. */
-  private final class Allocation implements BrokerResponseCallback<AllocateProducerIds.Response> {
+  private final class Allocation {
     private final BrokerClient client;
     private final Consumer<@Nullable ProducerIdBlock> callback;
     private final ScheduledTaskHandle timeout;
@@ -83,48 +81,28 @@ final class RpcProducerIdAllocator implements ProducerIdBlockAllocator {
     }
 
     void begin() {
-      BrokerApiVersions.fetch(
-          client,
-          supported -> {
-            if (supported.maxVersions().containsKey(ApiKey.ALLOCATE_PRODUCER_IDS)) {
-              lane.execute(this::sendRequest);
-            } else {
-              onFailure("the controller does not support AllocateProducerIds");
-            }
-          },
-          this::onFailure);
+      client
+          .send(KafkaCall.of(requestFactory.get(), AllocateProducerIds.Response.class))
+          .whenCompleteAsync(
+              (response, failure) -> {
+                if (failure == null) {
+                  onResponse(response);
+                } else {
+                  fallBackToZooKeeper(failure.toString());
+                }
+              },
+              lane);
     }
 
-    private void sendRequest() {
-      client.send(
-          ApiKey.ALLOCATE_PRODUCER_IDS,
-          0,
-          requestFactory.get(),
-          AllocateProducerIds.Response.class,
-          this);
-    }
-
-    @Override
-    public void onResponse(AllocateProducerIds.Response response) {
+    private void onResponse(AllocateProducerIds.Response response) {
       if (response.errorCode() != ErrorCode.NONE.code()
           || response.producerIdStart() < 0
           || response.producerIdLen() < 1) {
-        onFailure(ErrorCode.forCode(response.errorCode()).toString());
-        return;
+        fallBackToZooKeeper(ErrorCode.forCode(response.errorCode()).toString());
+      } else if (tryComplete()) {
+        long first = response.producerIdStart();
+        callback.accept(new ProducerIdBlock(first, first + response.producerIdLen() - 1));
       }
-      long first = response.producerIdStart();
-      ProducerIdBlock block = new ProducerIdBlock(first, first + response.producerIdLen() - 1);
-      lane.execute(
-          () -> {
-            if (tryComplete()) {
-              callback.accept(block);
-            }
-          });
-    }
-
-    @Override
-    public void onFailure(String reason) {
-      lane.execute(() -> fallBackToZooKeeper(reason));
     }
 
     private void fallBackToZooKeeper(String reason) {

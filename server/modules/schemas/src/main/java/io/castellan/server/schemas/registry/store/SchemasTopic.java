@@ -14,6 +14,7 @@ import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.schemas.registry.core.RegistryChange;
@@ -335,7 +336,7 @@ final class SchemasTopic implements AutoCloseable {
 
   /** The clients of the brokers in use. A failure closes them all, whatever has caused it. */
   private final class Connection {
-    private final Map<Integer, LogCluster.Client> clients = new HashMap<>();
+    private final Map<Integer, KafkaSender> clients = new HashMap<>();
 
     <T> T send(int brokerId, KafkaCall<?, T> call, int timeoutMs) throws IOException {
       try {
@@ -346,13 +347,13 @@ final class SchemasTopic implements AutoCloseable {
       }
     }
 
-    private synchronized LogCluster.Client client(int brokerId) throws IOException {
+    private synchronized KafkaSender client(int brokerId) throws IOException {
       LogCluster cluster = cluster();
       return clients.computeIfAbsent(brokerId, cluster::conditionalClient);
     }
 
     synchronized void close() {
-      clients.values().forEach(LogCluster.Client::close);
+      clients.values().forEach(KafkaSender::close);
       clients.clear();
     }
   }

@@ -12,6 +12,7 @@ import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.netty.buffer.ByteBuf;
@@ -28,7 +29,7 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A cluster of one broker that leads {@code _schemas} in memory, and fails as a test tells it to.
  */
-final class FakeLeader implements LogCluster.Client {
+final class FakeLeader implements KafkaSender {
   final List<ByteBuf> batches = new ArrayList<>();
 
   /** Runs before the next append is checked. */
