@@ -8,13 +8,13 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.InitProducerId;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.List;
@@ -29,7 +29,6 @@ final class ClassArchiveKafkaWorkload {
   private static final int MAX_BYTES = 1 << 20;
   private static final int RECORDS_PER_BATCH = 10;
   private static final short ACKS_ALL = -1;
-  private static final long EARLIEST_TIMESTAMP = -2;
 
   /** Enough large batches that the first is no longer assumed to be in the page cache. */
   private static final int BACKLOG_BATCHES = 6;
@@ -69,12 +68,9 @@ final class ClassArchiveKafkaWorkload {
   }
 
   private long earliestOffset() throws Exception {
-    var partition = new ListOffsets.Request.Partition(0, -1, EARLIEST_TIMESTAMP, 1);
-    var topic = new ListOffsets.Request.Topic(TOPIC, List.of(partition));
-    var request = new ListOffsets.Request(-1, (byte) 0, List.of(topic), TIMEOUT_MS);
-    var response = client.send(KafkaCall.of(request, ListOffsets.Response.class));
-    var earliest = response.topics().get(0).partitions().get(0);
-    check(ApiKey.LIST_OFFSETS, earliest.errorCode());
+    var earliest =
+        client.send(TopicCalls.listOffset(new TopicCalls.Lookup(TOPIC, 0, TopicCalls.EARLIEST)));
+    check(ApiKey.LIST_OFFSETS, earliest.error().code());
     return earliest.offset();
   }
 

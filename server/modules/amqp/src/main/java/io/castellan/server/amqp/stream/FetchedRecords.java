@@ -1,7 +1,6 @@
 package io.castellan.server.amqp.stream;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Fetch.Response.AbortedTransaction;
 import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.EntryReader;
@@ -9,9 +8,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.kafka.protocol.schema.BufferedRecords;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -36,22 +33,15 @@ final class FetchedRecords implements AutoCloseable {
   private boolean inBatch;
   private long nextOffset = -1;
 
-  /** Copies the records, which are valid only while the response is being handled. */
-  FetchedRecords(Fetch.Response.PartitionData data, int maxRecordBytes) {
-    byte[] bytes =
-        data.records() instanceof BufferedRecords records
-            ? ByteBufUtil.getBytes(records.buffer())
-            : new byte[0];
-    this.partition = data.partitionIndex();
-    this.error = ErrorCode.forCode(data.errorCode());
-    this.sizeInBytes = bytes.length;
-    this.batches = new Records().wrap(Unpooled.wrappedBuffer(bytes));
+  FetchedRecords(TopicCalls.Fetched data, int maxRecordBytes) {
+    this.partition = data.partition();
+    this.error = data.error();
+    this.sizeInBytes = data.batches().readableBytes();
+    this.batches = new Records().wrap(data.batches());
     this.maxRecordBytes = maxRecordBytes;
-    if (data.abortedTransactions() != null) {
-      data.abortedTransactions().stream()
-          .sorted(Comparator.comparingLong(AbortedTransaction::firstOffset))
-          .forEach(aborted::add);
-    }
+    data.aborted().stream()
+        .sorted(Comparator.comparingLong(AbortedTransaction::firstOffset))
+        .forEach(aborted::add);
   }
 
   /** Returns the next record, which is valid until the next call, or null after the last. */

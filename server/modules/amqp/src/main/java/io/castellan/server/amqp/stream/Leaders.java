@@ -5,17 +5,15 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.amqp.broker.Worker;
 import io.castellan.server.amqp.catalog.InternalTopic;
+import io.castellan.server.kafkaclient.BrokerPool;
 import io.castellan.server.kafkaclient.KafkaCall;
-import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -23,17 +21,13 @@ import java.util.stream.IntStream;
 /** A connection to each broker that leads a partition in use. Owned by one event loop. */
 final class Leaders implements AutoCloseable {
   static final long RETRY_MS = 50;
-  static final byte READ_COMMITTED = 1;
-  static final long EARLIEST = -2;
-  static final long LATEST = -1;
 
   /** How long a lookup is retried. */
   private static final int TIMEOUT_MS = 20_000;
 
   final Worker worker;
   final LogCluster cluster;
-  private final Map<Integer, KafkaSender> clients = new HashMap<>();
-  private final int maxResponseBytes;
+  private final BrokerPool clients;
   private boolean closed;
 
   Leaders(Worker worker) {
@@ -41,9 +35,10 @@ final class Leaders implements AutoCloseable {
   }
 
   Leaders(Worker worker, int maxResponseBytes) {
-    this.maxResponseBytes = maxResponseBytes;
+
     this.worker = worker;
     this.cluster = worker.broker().cluster();
+    this.clients = new BrokerPool(id -> cluster.boundedClient(id, maxResponseBytes));
   }
 
   int leader(String topic, int partition) {
@@ -55,9 +50,7 @@ final class Leaders implements AutoCloseable {
     CompletableFuture<T> result =
         closed || brokerId < 0
             ? failedFuture(new IOException("the partition has no leader"))
-            : clients
-                .computeIfAbsent(brokerId, id -> cluster.boundedClient(id, maxResponseBytes))
-                .send(call);
+            : clients.send(brokerId, call);
     return result.whenCompleteAsync((value, failure) -> {}, worker.loop());
   }
 
@@ -77,12 +70,7 @@ final class Leaders implements AutoCloseable {
 
   /** Fails the calls to brokers that have left, which may never answer. */
   void dropDead() {
-    Set<Integer> live = cluster.liveBrokers();
-    for (int id : List.copyOf(clients.keySet())) {
-      if (!live.contains(id)) {
-        clients.remove(id).close();
-      }
-    }
+    clients.retain(cluster.liveBrokers());
   }
 
   /** Returns {@link #offset} for each partition of a topic. */
@@ -98,7 +86,7 @@ final class Leaders implements AutoCloseable {
   /**
    * Returns the first committed offset at or after a time, or -1 if there is none.
    *
-   * @param timestamp in milliseconds, or {@link #EARLIEST} or {@link #LATEST}
+   * @param timestamp in milliseconds, or {@link TopicCalls#EARLIEST} or {@link TopicCalls#LATEST}
    */
   CompletableFuture<Long> offset(String topic, int partition, long timestamp) {
     CompletableFuture<Long> result = new CompletableFuture<>();
@@ -112,21 +100,12 @@ final class Leaders implements AutoCloseable {
       long timestamp,
       long deadlineMs,
       CompletableFuture<Long> result) {
-    var wanted = List.of(new ListOffsets.Request.Partition(partition, -1, timestamp, 1));
-    var request =
-        new ListOffsets.Request(
-            -1, READ_COMMITTED, List.of(new ListOffsets.Request.Topic(topic, wanted)), TIMEOUT_MS);
-    send(
-            leader(topic, partition),
-            KafkaCall.of(request, ListOffsets.Response.class)
-                .since(2)
-                .map(response -> response.topics().get(0).partitions().get(0)))
+    var call =
+        TopicCalls.listOffsets(List.of(new Lookup(topic, partition, timestamp)), true, TIMEOUT_MS);
+    send(leader(topic, partition), call.map(found -> found.get(0)))
         .whenComplete(
             (found, failure) -> {
-              ErrorCode error =
-                  failure == null
-                      ? ErrorCode.forCode(found.errorCode())
-                      : ErrorCode.LEADER_NOT_AVAILABLE;
+              ErrorCode error = failure == null ? found.error() : ErrorCode.LEADER_NOT_AVAILABLE;
               if (error == ErrorCode.NONE) {
                 result.complete(found.offset());
               } else if (error.isRetriable() && nowMs() < deadlineMs && !closed) {
@@ -151,7 +130,6 @@ final class Leaders implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    clients.values().forEach(KafkaSender::close);
-    clients.clear();
+    clients.close();
   }
 }

@@ -8,6 +8,7 @@ import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
@@ -58,7 +59,7 @@ record StartOffset(Kind kind, long value) {
   CompletableFuture<long[]> resolve(Leaders leaders, String topic, int partitions) {
     // The ends come first, so that a record that arrives during a search is not skipped.
     return leaders
-        .offsets(topic, partitions, Leaders.LATEST)
+        .offsets(topic, partitions, TopicCalls.LATEST)
         .thenCompose(
             ends ->
                 kind == Kind.TIME

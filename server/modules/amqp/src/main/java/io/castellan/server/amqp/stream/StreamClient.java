@@ -16,6 +16,7 @@ import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
 import io.castellan.server.amqp.stream.StreamCounts.Counts;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -152,10 +153,10 @@ final class StreamClient implements QueueClient {
     // RabbitMQ reports no consumers in a stream's declare-ok.
     CompletableFuture<Counts> consuming =
         isUse ? completedFuture(Counts.NONE) : counts.total(queue.id());
-    return sum(link, partitions, Leaders.EARLIEST)
+    return sum(link, partitions, TopicCalls.EARLIEST)
         .thenCompose(
             start ->
-                sum(link, partitions, Leaders.LATEST)
+                sum(link, partitions, TopicCalls.LATEST)
                     .thenCombineAsync(
                         consuming,
                         (end, total) ->
@@ -188,7 +189,7 @@ final class StreamClient implements QueueClient {
     }
     BooleanSupplier permit = rights.permit(queue, link);
     return lookups
-        .offsets(link.topic(), broker.cluster().partitions(link.topic()).size(), Leaders.LATEST)
+        .offsets(link.topic(), broker.cluster().partitions(link.topic()).size(), TopicCalls.LATEST)
         .thenCompose(ends -> new Peek(queue, link.topic(), ends, count, permit).start());
   }
 

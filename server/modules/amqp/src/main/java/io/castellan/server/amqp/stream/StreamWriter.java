@@ -3,23 +3,20 @@ package io.castellan.server.amqp.stream;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.InitProducerId;
-import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
-import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayDeque;
 import java.util.Deque;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,9 +36,6 @@ final class StreamWriter {
 
   /** Short, because the streams of a broker share a connection, which answers in order. */
   private static final int TIMEOUT_MS = 5000;
-
-  /** Later versions name topics by their ids. */
-  private static final int LAST_PRODUCE_BY_NAME = 12;
 
   /** How long a topic may be missing from the metadata before its messages are nacked. */
   private static final long MISSING_MS = 5000;
@@ -141,21 +135,11 @@ final class StreamWriter {
       return;
     }
     // The connection consumes and releases what it sends.
-    RecordsPayload records =
-        RecordsPayload.of(Unpooled.wrappedBuffer(batch.array(), 0, batch.readableBytes()));
-    var data = List.of(new Produce.Request.PartitionProduceData(partition, records));
-    var request =
-        new Produce.Request(
-            null,
-            (short) -1,
-            TIMEOUT_MS,
-            List.of(new Produce.Request.TopicProduceData(topic, Uuid.ZERO, data)));
+    ByteBuf sent = Unpooled.wrappedBuffer(batch.array(), 0, batch.readableBytes());
     leaders
         .send(
             leaders.leader(topic, partition),
-            KafkaCall.of(request, Produce.Response.class)
-                .versions(3, LAST_PRODUCE_BY_NAME)
-                .map(response -> response.responses().get(0).partitionResponses().get(0))
+            TopicCalls.produce(topic, partition, sent, TIMEOUT_MS)
                 .map(response -> ErrorCode.forCode(response.errorCode())))
         .whenComplete((error, failure) -> onResponse(error, batch, count));
   }

@@ -1,8 +1,6 @@
 package io.castellan.server.amqp.stream;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
 import io.castellan.server.amqp.broker.Broker;
@@ -12,6 +10,8 @@ import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.From;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.Placement;
 import io.castellan.server.storage.NativeLibraryException;
@@ -47,9 +47,6 @@ final class TopicReader implements AutoCloseable {
 
   /** A response has a whole batch, whatever its size. A larger one than this needs a lease. */
   private static final int UNLEASED_BYTES = 2 * FETCH_BYTES;
-
-  /** Later versions name topics by their ids. */
-  private static final int LAST_FETCH_BY_NAME = 12;
 
   /** A reader that is not polled for this long frees its records, and fetches them again later. */
   private static final long IDLE_MS = 1000;
@@ -268,36 +265,12 @@ final class TopicReader implements AutoCloseable {
   }
 
   private KafkaCall<?, List<FetchedRecords>> call(List<Integer> partitions, int waitMs) {
-    List<Fetch.Request.Partition> wanted =
-        partitions.stream()
-            .map(
-                i ->
-                    new Fetch.Request.Partition(
-                        i, -1, positions[i], -1, -1, FETCH_BYTES, Uuid.ZERO, Long.MAX_VALUE))
-            .toList();
-    var request =
-        new Fetch.Request(
-            null,
-            -1,
-            new Fetch.Request.ReplicaState(-1, -1),
-            waitMs,
-            /* minBytes= */ 1,
-            FETCH_BYTES,
-            Leaders.READ_COMMITTED,
-            /* sessionId= */ 0,
-            /* sessionEpoch= */ -1,
-            List.of(new Fetch.Request.Topic(topic, Uuid.ZERO, wanted)),
-            List.of(),
-            "");
+    List<From> wanted =
+        partitions.stream().map(i -> new From(topic, i, positions[i], FETCH_BYTES)).toList();
     int maxRecordBytes = StreamTopicConfigs.maxRecordBytes(broker);
-    return KafkaCall.of(request, Fetch.Response.class)
-        .versions(4, LAST_FETCH_BY_NAME)
-        .map(
-            response ->
-                response.responses().stream()
-                    .flatMap(data -> data.partitions().stream())
-                    .map(data -> new FetchedRecords(data, maxRecordBytes))
-                    .toList());
+    return TopicCalls.fetch(wanted, FETCH_BYTES, waitMs, true)
+        .map(TopicCalls::copy)
+        .map(all -> all.stream().map(data -> new FetchedRecords(data, maxRecordBytes)).toList());
   }
 
   private void onFetched(int leader, @Nullable List<FetchedRecords> result) {
@@ -328,9 +301,9 @@ final class TopicReader implements AutoCloseable {
   private void reset(int partition) {
     delayed.add(partition);
     leaders
-        .offset(topic, partition, Leaders.EARLIEST)
+        .offset(topic, partition, TopicCalls.EARLIEST)
         .thenAcceptBoth(
-            leaders.offset(topic, partition, Leaders.LATEST),
+            leaders.offset(topic, partition, TopicCalls.LATEST),
             (start, end) ->
                 positions[partition] = Math.max(start, Math.min(end, positions[partition])))
         .whenComplete((unused, failure) -> resumeAfter(failure == null ? 0 : IDLE_MS, partition));

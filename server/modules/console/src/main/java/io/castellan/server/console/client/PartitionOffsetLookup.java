@@ -1,9 +1,12 @@
 package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.kafka.protocol.message.ListOffsets;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Found;
+import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -15,20 +18,6 @@ import java.util.function.Consumer;
 
 /** Looks up offsets by time with ListOffsets, sending one request to each partition leader. */
 public final class PartitionOffsetLookup {
-  /** The special ListOffsets timestamp that requests the earliest offset (the log start offset). */
-  public static final long EARLIEST = -2;
-
-  /** The special ListOffsets timestamp that requests the latest offset (the high watermark). */
-  public static final long LATEST = -1;
-
-  /** The special timestamp for the first offset on the leader's disk (KIP-405). */
-  public static final long LOCAL_START = -4;
-
-  /** The special timestamp for the last offset in remote storage (KIP-1005). */
-  public static final long LAST_UPLOADED = -5;
-
-  private static final byte READ_UNCOMMITTED = 0;
-  private static final byte READ_COMMITTED = 1;
 
   private PartitionOffsetLookup() {}
 
@@ -42,7 +31,8 @@ public final class PartitionOffsetLookup {
    * Returns, for each partition of the given topics, the offset of the first record at or after a
    * time. The result omits a partition that has no leader, no such record or an error.
    *
-   * @param timestamp milliseconds since the epoch, {@link #EARLIEST} or {@link #LATEST}
+   * @param timestamp milliseconds since the epoch, {@link TopicCalls#EARLIEST} or {@link
+   *     TopicCalls#LATEST}
    * @param onFailure receives the message for each broker that did not respond
    */
   public static Map<PartitionId, Long> fetch(
@@ -50,7 +40,7 @@ public final class PartitionOffsetLookup {
       Collection<Metadata.Response.Topic> topics,
       long timestamp,
       Consumer<String> onFailure) {
-    return fetch(kafka, topics, timestamp, READ_UNCOMMITTED, onFailure);
+    return fetch(kafka, topics, timestamp, false, onFailure);
   }
 
   /**
@@ -63,31 +53,22 @@ public final class PartitionOffsetLookup {
       KafkaClusterClient kafka,
       Collection<Metadata.Response.Topic> topics,
       Consumer<String> onFailure) {
-    return fetch(kafka, topics, LATEST, READ_COMMITTED, onFailure);
+    return fetch(kafka, topics, TopicCalls.LATEST, true, onFailure);
   }
 
   private static Map<PartitionId, Long> fetch(
       KafkaClusterClient kafka,
       Collection<Metadata.Response.Topic> topics,
       long timestamp,
-      byte isolationLevel,
+      boolean readCommitted,
       Consumer<String> onFailure) {
     RequestBatch batch = new RequestBatch();
-    for (Metadata.Response.Topic topic : topics) {
-      for (Metadata.Response.Partition partition : topic.partitions()) {
-        if (partition.leaderId() >= 0) {
-          batch.add(
-              partition.leaderId(),
-              String.valueOf(topic.name()),
-              partition.partitionIndex(),
-              timestamp);
-        }
-      }
-    }
+    leaders(topics)
+        .forEach((id, leader) -> batch.add(leader, id.topic(), id.partition(), timestamp));
     Map<PartitionId, Long> offsets = new HashMap<>();
     batch.send(
         kafka,
-        isolationLevel,
+        readCommitted,
         (partition, found) -> {
           if (found.offset() >= 0) {
             offsets.put(partition, found.offset());
@@ -101,7 +82,7 @@ public final class PartitionOffsetLookup {
    * Returns an offset of tiered storage, which is -1 if there is none. The result omits a partition
    * with an error.
    *
-   * @param timestamp {@link #LOCAL_START} or {@link #LAST_UPLOADED}
+   * @param timestamp {@link TopicCalls#EARLIEST_LOCAL} or {@link TopicCalls#LATEST_TIERED}
    */
   public static Map<PartitionId, Long> fetchTier(
       KafkaClusterClient kafka,
@@ -111,7 +92,7 @@ public final class PartitionOffsetLookup {
     RequestBatch batch = new RequestBatch();
     leaders.forEach((id, leader) -> batch.add(leader, id.topic(), id.partition(), timestamp));
     Map<PartitionId, Long> offsets = new HashMap<>();
-    batch.send(kafka, READ_UNCOMMITTED, (id, found) -> offsets.put(id, found.offset()), onFailure);
+    batch.send(kafka, false, (id, found) -> offsets.put(id, found.offset()), onFailure);
     return offsets;
   }
 
@@ -121,11 +102,7 @@ public final class PartitionOffsetLookup {
         .anyMatch(
             api ->
                 api.apiKey() == ApiKey.LIST_OFFSETS.id()
-                    && api.maxVersion() >= minVersion(LOCAL_START));
-  }
-
-  private static int minVersion(long timestamp) {
-    return timestamp == LAST_UPLOADED ? 9 : timestamp == LOCAL_START ? 8 : 1;
+                    && api.maxVersion() >= TopicCalls.firstVersionWith(TopicCalls.EARLIEST_LOCAL));
   }
 
   /** Returns the leader of each partition that has one. */
@@ -164,25 +141,21 @@ public final class PartitionOffsetLookup {
           }
         });
     Map<PartitionId, OffsetAndTimestamp> found = new HashMap<>();
-    batch.send(kafka, READ_UNCOMMITTED, found::put, onFailure);
+    batch.send(kafka, false, found::put, onFailure);
     return found;
   }
 
   /** The partitions to look up, grouped into one ListOffsets request per leader. */
   private static final class RequestBatch {
-    private final Map<Integer, Map<String, List<ListOffsets.Request.Partition>>> byLeader =
-        new HashMap<>();
+    private final Map<Integer, List<Lookup>> byLeader = new HashMap<>();
 
-    private int minVersion = 1;
     private boolean byTime;
 
     void add(int leader, String topic, int partition, long timestamp) {
       byTime |= timestamp >= 0;
-      minVersion = Math.max(minVersion, minVersion(timestamp));
       byLeader
-          .computeIfAbsent(leader, id -> new HashMap<>())
-          .computeIfAbsent(topic, name -> new ArrayList<>())
-          .add(new ListOffsets.Request.Partition(partition, -1, timestamp, 1));
+          .computeIfAbsent(leader, id -> new ArrayList<>())
+          .add(new Lookup(topic, partition, timestamp));
     }
 
     /**
@@ -191,40 +164,27 @@ public final class PartitionOffsetLookup {
      */
     void send(
         KafkaClusterClient kafka,
-        byte isolationLevel,
+        boolean readCommitted,
         BiConsumer<PartitionId, OffsetAndTimestamp> onResult,
         Consumer<String> onFailure) {
-      Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new TreeMap<>();
+      Map<Integer, KafkaCall<?, List<Found>>> calls = new TreeMap<>();
+      int timeoutMs = KafkaClusterClient.ADMIN_TIMEOUT_MS;
       byLeader.forEach(
-          (leader, partitions) -> calls.put(leader, call(partitions, isolationLevel, minVersion)));
-      for (ListOffsets.Response response : kafka.sendToEach(calls, byTime, onFailure).values()) {
-        for (ListOffsets.Response.TopicResponse topic : response.topics()) {
-          for (ListOffsets.Response.PartitionResponse partition : topic.partitions()) {
-            if (partition.errorCode() == 0) {
-              onResult.accept(
-                  new PartitionId(topic.name(), partition.partitionIndex()),
-                  new OffsetAndTimestamp(partition.offset(), partition.timestamp()));
-            } else if (byTime) {
-              onFailure.accept(
-                  KafkaErrorTranslator.describe(
-                      partition.errorCode(), null, "search topic " + topic.name() + " by time"));
-            }
+          (leader, lookups) ->
+              calls.put(leader, TopicCalls.listOffsets(lookups, readCommitted, timeoutMs)));
+      for (List<Found> response : kafka.sendToEach(calls, byTime, onFailure).values()) {
+        for (Found found : response) {
+          if (found.error() == ErrorCode.NONE) {
+            onResult.accept(
+                new PartitionId(found.topic(), found.partition()),
+                new OffsetAndTimestamp(found.offset(), found.timestamp()));
+          } else if (byTime) {
+            onFailure.accept(
+                KafkaErrorTranslator.describe(
+                    found.error().code(), null, "search topic " + found.topic() + " by time"));
           }
         }
       }
     }
-  }
-
-  private static KafkaCall<?, ListOffsets.Response> call(
-      Map<String, List<ListOffsets.Request.Partition>> partitions,
-      byte isolationLevel,
-      int minVersion) {
-    List<ListOffsets.Request.Topic> topics = new ArrayList<>();
-    partitions.forEach((topic, list) -> topics.add(new ListOffsets.Request.Topic(topic, list)));
-    return KafkaCall.of(
-            new ListOffsets.Request(
-                -1, isolationLevel, topics, KafkaClusterClient.ADMIN_TIMEOUT_MS),
-            ListOffsets.Response.class)
-        .since(isolationLevel == READ_COMMITTED ? 2 : minVersion);
   }
 }

@@ -1,16 +1,16 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordReader;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
-import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.From;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -78,12 +78,10 @@ final class RecordTimestampReader {
   }
 
   private static KafkaCall<?, List<Outcome>> call(Map<PartitionId, Long> offsets) {
-    var topics =
-        PartitionId.byTopic(
-            offsets,
-            (index, offset) -> FetchCall.partition(index, offset, PARTITION_BYTES),
-            (name, partitions) -> new Fetch.Request.Topic(name, Uuid.ZERO, partitions));
-    return FetchCall.of(topics, RESPONSE_BYTES, /* readCommitted= */ false)
+    List<From> wanted = new ArrayList<>();
+    offsets.forEach(
+        (id, offset) -> wanted.add(new From(id.topic(), id.partition(), offset, PARTITION_BYTES)));
+    return TopicCalls.fetch(wanted, RESPONSE_BYTES, 0, /* readCommitted= */ false)
         .map(response -> outcomes(response, offsets));
   }
 

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import java.util.Collection;
@@ -41,8 +42,8 @@ final class TopicEndOffsets {
     fetched.forEach(topic -> topics.put(String.valueOf(topic.name()), topic));
     Map<PartitionId, LogRange> ranges =
         LogRange.join(
-            PartitionOffsetLookup.fetch(kafka, fetched, PartitionOffsetLookup.EARLIEST, onFailure),
-            PartitionOffsetLookup.fetch(kafka, fetched, PartitionOffsetLookup.LATEST, onFailure));
+            PartitionOffsetLookup.fetch(kafka, fetched, TopicCalls.EARLIEST, onFailure),
+            PartitionOffsetLookup.fetch(kafka, fetched, TopicCalls.LATEST, onFailure));
     if (ranges.size() < fetched.stream().mapToInt(topic -> topic.partitions().size()).sum()) {
       onFailure.accept("Some partitions have no available leader, so their lag is not included.");
     }

@@ -13,6 +13,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -139,7 +140,7 @@ final class HangingTransactionFinder {
     // do not look like an open transaction.
     Map<PartitionId, Long> highWatermarks =
         PartitionOffsetLookup.fetch(
-            kafka, metadata.topics(), PartitionOffsetLookup.LATEST, HangingTransactionFinder::fail);
+            kafka, metadata.topics(), TopicCalls.LATEST, HangingTransactionFinder::fail);
     Map<PartitionId, Long> lastStable =
         PartitionOffsetLookup.fetchLastStable(
             kafka, metadata.topics(), HangingTransactionFinder::fail);

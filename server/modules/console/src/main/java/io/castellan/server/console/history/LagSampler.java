@@ -5,6 +5,7 @@ import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.groups.GroupScan;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import java.util.HashMap;
@@ -40,14 +41,12 @@ final class LagSampler {
   /** Returns the lag by group and topic. The traffic tracker must have been updated first. */
   Map<String, Map<String, Long>> sample(
       long nowMs, List<Metadata.Response.Topic> topics, Consumer<String> onFailure) {
-    startOffsets.putAll(
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, onFailure));
+    startOffsets.putAll(PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, onFailure));
     startOffsets.keySet().removeIf(partition -> traffic.endOffset(partition) < 0);
     // The size of a tiered log is that of its local records.
     Map<PartitionId, Long> localStarts =
         topics.stream().anyMatch(topic -> "__remote_log_metadata".equals(topic.name()))
-            ? PartitionOffsetLookup.fetch(
-                kafka, topics, PartitionOffsetLookup.LOCAL_START, failure -> {})
+            ? PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST_LOCAL, failure -> {})
             : Map.of();
     Map<String, Map<String, Long>> lags = new TreeMap<>();
     Map<String, Activity> current = new HashMap<>();

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -44,7 +45,7 @@ final class TopicTrafficTracker {
       Map<PartitionId, Long> sizes,
       Consumer<String> onFailure) {
     Map<PartitionId, Long> endOffsets =
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, onFailure);
+        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, onFailure);
     if (previousMs >= 0) {
       trackNewPartitions(kafka, topics, endOffsets, sizes, onFailure);
     }

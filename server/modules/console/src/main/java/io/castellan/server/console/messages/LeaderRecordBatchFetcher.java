@@ -1,11 +1,9 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
-import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionId;
@@ -14,6 +12,8 @@ import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.ResponseTooLargeException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.From;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -113,10 +113,9 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
   private KafkaCall<?, Fetch.Response> call(List<Read> reads, int maxBytes, boolean readCommitted) {
     var partitions =
         reads.stream()
-            .map(read -> FetchCall.partition(read.partition(), read.offset(), read.maxBytes()))
+            .map(read -> new From(topic, read.partition(), read.offset(), read.maxBytes()))
             .toList();
-    return FetchCall.of(
-        List.of(new Fetch.Request.Topic(topic, Uuid.ZERO, partitions)), maxBytes, readCommitted);
+    return TopicCalls.fetch(partitions, maxBytes, 0, readCommitted);
   }
 
   /** Copies the records out of a Fetch response's network buffer. Runs on the event loop. */
@@ -209,8 +208,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
                 new PartitionId(topic, read.partition()),
                 leaders.getOrDefault(read.partition(), -1)));
     Map<PartitionId, Long> localStarts =
-        PartitionOffsetLookup.fetchTier(
-            kafka, asked, PartitionOffsetLookup.LOCAL_START, failure -> {});
+        PartitionOffsetLookup.fetchTier(kafka, asked, TopicCalls.EARLIEST_LOCAL, failure -> {});
     if (localStarts.isEmpty() && !PartitionOffsetLookup.knowsTiers(kafka)) {
       return;
     }

@@ -1,12 +1,10 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
@@ -14,8 +12,8 @@ import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KeyPartitioner;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.netty.buffer.ByteBuf;
@@ -28,13 +26,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Produces a new record, or a copy of one. */
 final class RecordProducer {
-  /** The first Produce version that carries record batches. */
-  private static final int MIN_VERSION = 3;
 
-  /** The last Produce version that identifies topics by name. */
-  private static final int MAX_VERSION = 12;
-
-  private static final short ACKS_ALL = -1;
   private static final int MAX_HEADERS = 1_000;
 
   private RecordProducer() {}
@@ -177,28 +169,8 @@ final class RecordProducer {
       throw ConsoleException.unavailable(
           "Partition " + partition + " has no leader. Check the brokers.");
     }
-    Produce.Request request =
-        new Produce.Request(
-            null,
-            ACKS_ALL,
-            KafkaClusterClient.ADMIN_TIMEOUT_MS,
-            List.of(
-                new Produce.Request.TopicProduceData(
-                    name,
-                    Uuid.ZERO,
-                    List.of(
-                        new Produce.Request.PartitionProduceData(
-                            partition, RecordsPayload.of(batch))))));
-    Produce.Response.PartitionProduceResponse result =
-        session
-            .kafka()
-            .send(
-                leader,
-                KafkaCall.of(request, Produce.Response.class).versions(MIN_VERSION, MAX_VERSION))
-            .responses()
-            .get(0)
-            .partitionResponses()
-            .get(0);
+    var call = TopicCalls.produce(name, partition, batch, KafkaClusterClient.ADMIN_TIMEOUT_MS);
+    var result = session.kafka().send(leader, call);
     KafkaErrorTranslator.check(
         result.errorCode(), errorMessage(result), "produce to topic " + name);
     return "partition " + partition + " at offset " + result.baseOffset() + ".";

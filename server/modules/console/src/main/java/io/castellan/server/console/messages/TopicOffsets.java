@@ -1,22 +1,19 @@
 package io.castellan.server.console.messages;
 
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,7 +30,6 @@ record TopicOffsets(
     List<String> warnings) {
 
   private static final int MAX_LISTED_PARTITIONS = 10;
-  private static final byte READ_COMMITTED = 1;
 
   record Bounds(int partition, long logStartOffset, long lastStableOffset, long highWatermark) {}
 
@@ -58,10 +54,11 @@ record TopicOffsets(
     // Fetch the log start offset, the last stable offset and the end offset in this order. Offsets
     // only grow, so the results satisfy start <= stable <= end.
     Map<PartitionId, Long> starts =
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, warnings::add);
-    Map<PartitionId, Long> stable = lastStableOffsets(kafka, selected, warnings::add);
+        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, warnings::add);
+    Map<PartitionId, Long> stable =
+        PartitionOffsetLookup.fetchLastStable(kafka, List.of(selected), warnings::add);
     Map<PartitionId, Long> ends =
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, warnings::add);
+        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, warnings::add);
     List<Bounds> available = new ArrayList<>();
     Set<Integer> missing = new TreeSet<>();
     for (Metadata.Response.Partition candidate : selected.partitions()) {
@@ -80,40 +77,6 @@ record TopicOffsets(
       warnings.add(describe(missing, "No leader is available."));
     }
     return new TopicOffsets(selected, all.partitions().size(), available, List.copyOf(warnings));
-  }
-
-  private static Map<PartitionId, Long> lastStableOffsets(
-      KafkaClusterClient kafka, Metadata.Response.Topic topic, Consumer<String> onFailure) {
-    String name = String.valueOf(topic.name());
-    Map<Integer, List<ListOffsets.Request.Partition>> byLeader = new HashMap<>();
-    PartitionOffsetLookup.leaders(List.of(topic))
-        .forEach(
-            (id, leader) ->
-                byLeader
-                    .computeIfAbsent(leader, key -> new ArrayList<>())
-                    .add(
-                        new ListOffsets.Request.Partition(
-                            id.partition(), -1, PartitionOffsetLookup.LATEST, 1)));
-    Map<Integer, KafkaCall<?, ListOffsets.Response>> calls = new HashMap<>();
-    byLeader.forEach(
-        (leader, partitions) -> {
-          ListOffsets.Request request =
-              new ListOffsets.Request(
-                  -1,
-                  READ_COMMITTED,
-                  List.of(new ListOffsets.Request.Topic(name, partitions)),
-                  KafkaClusterClient.ADMIN_TIMEOUT_MS);
-          calls.put(leader, KafkaCall.of(request, ListOffsets.Response.class).since(2));
-        });
-    Map<PartitionId, Long> offsets = new HashMap<>();
-    kafka.sendToEach(calls, onFailure).values().stream()
-        .flatMap(response -> response.topics().stream())
-        .flatMap(response -> response.partitions().stream())
-        .filter(partition -> partition.errorCode() == 0)
-        .forEach(
-            partition ->
-                offsets.put(new PartitionId(name, partition.partitionIndex()), partition.offset()));
-    return offsets;
   }
 
   /** Returns the metadata of a partition, which must exist. */

@@ -7,6 +7,7 @@ import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -39,16 +40,12 @@ public record PartitionTiers(
     Map<PartitionId, Integer> leaders = PartitionOffsetLookup.leaders(List.of(topic));
     Map<PartitionId, Long> uploaded =
         PartitionOffsetLookup.fetchTier(
-            kafka,
-            leaders,
-            PartitionOffsetLookup.LAST_UPLOADED,
-            enabled == null ? failure -> {} : onFailure);
+            kafka, leaders, TopicCalls.LATEST_TIERED, enabled == null ? failure -> {} : onFailure);
     if (enabled == null && uploaded.values().stream().allMatch(offset -> offset < 0)) {
       return Map.of();
     }
     Map<PartitionId, Long> localStarts =
-        PartitionOffsetLookup.fetchTier(
-            kafka, leaders, PartitionOffsetLookup.LOCAL_START, onFailure);
+        PartitionOffsetLookup.fetchTier(kafka, leaders, TopicCalls.EARLIEST_LOCAL, onFailure);
     Map<PartitionId, PartitionTiers> tiers = new HashMap<>();
     for (Metadata.Response.Partition partition : topic.partitions()) {
       PartitionId id = new PartitionId(name, partition.partitionIndex());

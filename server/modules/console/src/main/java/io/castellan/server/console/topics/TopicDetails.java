@@ -11,6 +11,7 @@ import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -79,9 +80,9 @@ public record TopicDetails(
     Set<String> warnings = new LinkedHashSet<>();
     List<Metadata.Response.Topic> topics = List.of(topic);
     Map<PartitionId, Long> starts =
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, warnings::add);
+        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, warnings::add);
     Map<PartitionId, Long> ends =
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, warnings::add);
+        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, warnings::add);
     Map<PartitionId, Long> sizes =
         LogDirUsage.fetch(kafka, leaders, topics, warnings::add).partitionSizes();
 

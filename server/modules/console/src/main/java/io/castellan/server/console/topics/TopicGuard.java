@@ -2,18 +2,15 @@ package io.castellan.server.console.topics;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.ConfigResource;
-import io.castellan.server.console.client.FetchCall;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.RouteHandler;
 import io.castellan.server.console.web.UserSession;
-import java.util.List;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.netty.buffer.ByteBuf;
 import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Pattern;
@@ -85,12 +82,9 @@ public final class TopicGuard {
       if (topic.partitions().size() != 1 || !mayBeCompacted(kafka, name)) {
         return false;
       }
-      var start =
-          new Fetch.Request.Topic(
-              name, Uuid.ZERO, List.of(FetchCall.partition(0, 0, SAMPLE_BYTES)));
-      return kafka.send(
-          topic.partitions().get(0).leaderId(),
-          FetchCall.of(List.of(start), SAMPLE_BYTES, false).map(TopicGuard::hasRegistryKey));
+      var call = TopicCalls.fetch(new TopicCalls.From(name, 0, 0, SAMPLE_BYTES));
+      ByteBuf start = kafka.send(topic.partitions().get(0).leaderId(), call).batches();
+      return REGISTRY_KEY.matcher(start.toString(ISO_8859_1)).find();
     } catch (ConsoleException unreadable) {
       return false;
     }
@@ -103,15 +97,6 @@ public final class TopicGuard {
     } catch (ConsoleException notPermitted) {
       return true;
     }
-  }
-
-  private static boolean hasRegistryKey(Fetch.Response response) {
-    return response.responses().stream()
-        .flatMap(topic -> topic.partitions().stream())
-        .anyMatch(
-            data ->
-                data.records() instanceof BufferedRecords records
-                    && REGISTRY_KEY.matcher(records.buffer().toString(ISO_8859_1)).find());
   }
 
   /** Returns sentences, each after a space, on what else goes with a topic's records. */

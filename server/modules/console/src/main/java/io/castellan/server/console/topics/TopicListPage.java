@@ -10,6 +10,7 @@ import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -130,9 +131,9 @@ public record TopicListPage(ListPage<TopicSummary> topics, List<String> warnings
   private static Map<String, Long> recordCounts(
       KafkaClusterClient kafka, List<Metadata.Response.Topic> topics, Set<String> warnings) {
     Map<PartitionId, Long> starts =
-        PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.EARLIEST, warnings::add);
+        PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.EARLIEST, warnings::add);
     Map<String, Long> counts = new HashMap<>();
-    PartitionOffsetLookup.fetch(kafka, topics, PartitionOffsetLookup.LATEST, warnings::add)
+    PartitionOffsetLookup.fetch(kafka, topics, TopicCalls.LATEST, warnings::add)
         .forEach(
             (partition, end) ->
                 counts.merge(

@@ -6,7 +6,6 @@ import io.castellan.kafka.protocol.message.ConsumerGroupDescribe;
 import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.ListGroups;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.StreamsGroupDescribe;
@@ -16,6 +15,9 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Found;
+import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import io.castellan.server.lag.Assignments;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
@@ -46,13 +48,9 @@ final class ConsumerLagFetcher {
   private static final int LIST_GROUPS_VERSION_WITH_TYPE = 5;
 
   private static final int OFFSET_FETCH_VERSION = 3;
-  private static final int LIST_OFFSETS_VERSION = 2;
 
   /** The first DescribeShareGroupOffsets version that reports lag (Apache Kafka 4.2). */
   private static final int SHARE_OFFSETS_VERSION_WITH_LAG = 1;
-
-  private static final long LATEST = -1;
-  private static final long EARLIEST = -2;
 
   /**
    * The errors that are transient, because they occur while group coordinators and partition
@@ -367,8 +365,9 @@ final class ConsumerLagFetcher {
       }
       for (var leaderEntry : byLeader.entrySet()) {
         try {
-          listOffsets(leaderEntry.getKey(), leaderEntry.getValue(), EARLIEST, startOffsets);
-          listOffsets(leaderEntry.getKey(), leaderEntry.getValue(), LATEST, endOffsets);
+          listOffsets(
+              leaderEntry.getKey(), leaderEntry.getValue(), TopicCalls.EARLIEST, startOffsets);
+          listOffsets(leaderEntry.getKey(), leaderEntry.getValue(), TopicCalls.LATEST, endOffsets);
         } catch (IOException failure) {
           recordError(String.valueOf(failure.getMessage()), ErrorCode.LEADER_NOT_AVAILABLE);
         }
@@ -381,32 +380,16 @@ final class ConsumerLagFetcher {
         long timestamp,
         Map<TopicPartition, Long> offsets)
         throws IOException, InterruptedException {
-      List<ListOffsets.Request.Topic> topics = new ArrayList<>();
-      TopicPartition.byTopic(partitions)
-          .forEach(
-              (topic, indexes) ->
-                  topics.add(
-                      new ListOffsets.Request.Topic(
-                          topic,
-                          indexes.stream()
-                              .map(
-                                  index ->
-                                      new ListOffsets.Request.Partition(index, -1, timestamp, 1))
-                              .toList())));
-      ListOffsets.Response response =
-          send(
-              leader,
-              LIST_OFFSETS_VERSION,
-              new ListOffsets.Request(-1, (byte) 0, topics, 0),
-              ListOffsets.Response.class);
-      for (ListOffsets.Response.TopicResponse topic : response.topics()) {
-        for (ListOffsets.Response.PartitionResponse entry : topic.partitions()) {
-          TopicPartition partition = new TopicPartition(topic.name(), entry.partitionIndex());
-          if (entry.errorCode() == 0) {
-            offsets.put(partition, entry.offset());
-          } else {
-            recordError(partition.toString(), ErrorCode.forCode(entry.errorCode()));
-          }
+      List<Lookup> lookups =
+          partitions.stream()
+              .map(each -> new Lookup(each.topic(), each.partition(), timestamp))
+              .toList();
+      for (Found found : client(leader).send(TopicCalls.listOffsets(lookups, false, 0))) {
+        TopicPartition partition = new TopicPartition(found.topic(), found.partition());
+        if (found.error() == ErrorCode.NONE) {
+          offsets.put(partition, found.offset());
+        } else {
+          recordError(partition.toString(), found.error());
         }
       }
     }

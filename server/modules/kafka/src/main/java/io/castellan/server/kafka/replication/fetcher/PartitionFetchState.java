@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.NextReplicaFetcherStep;
 import io.castellan.server.kafka.replication.core.FollowerFetchStateMachine;
+import io.castellan.server.kafkaclient.TopicCalls;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,9 +122,7 @@ final class PartitionFetchState {
   long localStartTimestamp() {
     if (pendingRequest != null
         && pendingRequest.step() instanceof FollowerFetchStateMachine.FetchLocalStart lookup) {
-      return lookup.skipsUploaded()
-          ? ReplicaFetcherRequestBuilder.LATEST_TIERED
-          : ReplicaFetcherRequestBuilder.EARLIEST_LOCAL;
+      return lookup.skipsUploaded() ? TopicCalls.LATEST_TIERED : TopicCalls.EARLIEST_LOCAL;
     }
     return 0;
   }

@@ -12,6 +12,7 @@ import io.castellan.server.kafka.partition.FollowerHandle;
 import io.castellan.server.kafka.partition.NextReplicaFetcherStep;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerException;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.logs.LogCluster;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
@@ -345,9 +346,9 @@ final class ReplicaFetcher {
     List<PartitionFetchState> needEpochEnd =
         select(fetchState -> fetchState.pendingEpochLookup() != null);
     if (!needEndOffset.isEmpty()) {
-      listOffsets(supported.listOffsets(), needEndOffset, ReplicaFetcherRequestBuilder.LATEST);
+      listOffsets(supported.listOffsets(), needEndOffset, TopicCalls.LATEST);
     } else if (!needStartOffset.isEmpty()) {
-      listOffsets(supported.listOffsets(), needStartOffset, ReplicaFetcherRequestBuilder.EARLIEST);
+      listOffsets(supported.listOffsets(), needStartOffset, TopicCalls.EARLIEST);
     } else if (!needEpochEnd.isEmpty()) {
       send(
           ApiKey.OFFSET_FOR_LEADER_EPOCH,
@@ -363,9 +364,7 @@ final class ReplicaFetcher {
   /** A leader that has tiered storage knows these timestamps, whatever the inter-broker version. */
   private void findLocalStarts() {
     List<PartitionFetchState> skipping =
-        select(
-            fetchState ->
-                fetchState.localStartTimestamp() == ReplicaFetcherRequestBuilder.LATEST_TIERED);
+        select(fetchState -> fetchState.localStartTimestamp() == TopicCalls.LATEST_TIERED);
     if (!skipping.isEmpty() && leaderListOffsets < FIRST_WITH_LATEST_TIERED) {
       skipping.forEach(
           state ->
@@ -373,12 +372,12 @@ final class ReplicaFetcher {
       return;
     }
     if (!skipping.isEmpty()) {
-      listOffsets(FIRST_WITH_LATEST_TIERED, skipping, ReplicaFetcherRequestBuilder.LATEST_TIERED);
+      listOffsets(FIRST_WITH_LATEST_TIERED, skipping, TopicCalls.LATEST_TIERED);
       return;
     }
     List<PartitionFetchState> moved = select(fetchState -> fetchState.localStartTimestamp() != 0);
     if (!moved.isEmpty()) {
-      listOffsets(FIRST_WITH_LOCAL_START, moved, ReplicaFetcherRequestBuilder.EARLIEST_LOCAL);
+      listOffsets(FIRST_WITH_LOCAL_START, moved, TopicCalls.EARLIEST_LOCAL);
     }
   }
 

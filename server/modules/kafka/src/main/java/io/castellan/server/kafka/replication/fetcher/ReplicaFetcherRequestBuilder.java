@@ -22,10 +22,6 @@ import java.util.function.Supplier;
  * leader.
  */
 final class ReplicaFetcherRequestBuilder {
-  static final long LATEST = -1;
-  static final long EARLIEST = -2;
-  static final long EARLIEST_LOCAL = -4;
-  static final long LATEST_TIERED = -5;
   private static final byte READ_UNCOMMITTED = 0;
   private static final long HIGH_WATERMARK_UNKNOWN = Long.MAX_VALUE;
   private static final Fetch.Request.ReplicaState NO_REPLICA_STATE =

@@ -7,6 +7,7 @@ import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.replication.core.LeaderEpochEndOffset;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -132,13 +133,13 @@ final class ReplicaFetcherResponseHandler {
         }
         long offset =
             found.oldStyleOffsets().isEmpty() ? found.offset() : found.oldStyleOffsets().get(0);
-        if (error == ErrorCode.NONE && timestamp <= ReplicaFetcherRequestBuilder.EARLIEST_LOCAL) {
+        if (error == ErrorCode.NONE && timestamp <= TopicCalls.EARLIEST_LOCAL) {
           fetcher.runOnPartition(
               state,
               callback -> state.partition().onLocalStart(offset, found.leaderEpoch(), callback));
         } else if (error != ErrorCode.NONE || offset < 0) {
           onError(state, error);
-        } else if (timestamp == ReplicaFetcherRequestBuilder.LATEST) {
+        } else if (timestamp == TopicCalls.LATEST) {
           state.setLeaderEndOffset(offset);
         } else {
           long end = state.leaderEndOffset();

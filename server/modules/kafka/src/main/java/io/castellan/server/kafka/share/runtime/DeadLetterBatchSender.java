@@ -1,10 +1,6 @@
 package io.castellan.server.kafka.share.runtime;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.Produce;
-import io.castellan.kafka.protocol.schema.RecordsPayload;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -14,8 +10,9 @@ import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionAppendRequest;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.lane.Failures;
 import io.netty.buffer.ByteBuf;
-import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -24,7 +21,6 @@ import java.util.function.Supplier;
  * partition, and by a Produce request otherwise. Thread-safe.
  */
 public final class DeadLetterBatchSender {
-  private static final int PRODUCE_VERSION = 9;
   private static final int TIMEOUT_MS = 10_000;
 
   private final Supplier<ClusterImage> cluster;
@@ -75,28 +71,11 @@ public final class DeadLetterBatchSender {
       callback.accept("the partition has no leader");
       return;
     }
-    leader.send(
-        ApiKey.PRODUCE,
-        PRODUCE_VERSION,
-        new Produce.Request(
-            null,
-            PartitionAppendRequest.ACKS_ALL,
-            TIMEOUT_MS,
-            List.of(
-                new Produce.Request.TopicProduceData(
-                    topic.name(),
-                    Uuid.ZERO,
-                    List.of(
-                        new Produce.Request.PartitionProduceData(
-                            partitionIndex, RecordsPayload.of(batch)))))),
-        Produce.Response.class,
-        response -> {
-          callback.accept(
-              errorText(
-                  ErrorCode.forCode(
-                      response.responses().get(0).partitionResponses().get(0).errorCode())));
-        },
-        failure -> callback.accept(failure.getMessage()));
+    leader
+        .send(TopicCalls.produce(topic.name(), partitionIndex, batch, TIMEOUT_MS))
+        .thenApply(result -> errorText(ErrorCode.forCode(result.errorCode())))
+        .exceptionally(Failures::message)
+        .thenAccept(callback);
   }
 
   private static String errorText(ErrorCode error) {

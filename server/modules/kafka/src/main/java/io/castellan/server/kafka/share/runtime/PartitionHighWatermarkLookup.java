@@ -1,8 +1,6 @@
 package io.castellan.server.kafka.share.runtime;
 
-import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.interbroker.PerBrokerClientCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -10,14 +8,17 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.HostedPartitionRegistry;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafkaclient.BrokerClient;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Found;
+import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -26,11 +27,7 @@ import java.util.function.Supplier;
  * may run on any thread.
  */
 public final class PartitionHighWatermarkLookup {
-  /** The ListOffsets version, supported by every broker that can be in a cluster with this one. */
-  private static final int VERSION = 5;
 
-  private static final long LATEST = -1;
-  private static final long EARLIEST = -2;
   private static final long UNKNOWN = -1;
 
   private final HostedPartitionRegistry partitions;
@@ -71,13 +68,13 @@ public final class PartitionHighWatermarkLookup {
    */
   public void find(
       Collection<TopicPartition> requested, Consumer<Map<TopicPartition, Long>> callback) {
-    find(requested, LATEST, callback);
+    find(requested, TopicCalls.LATEST, callback);
   }
 
   /** Looks up log start offsets, as {@link #find(Collection, Consumer)} does high watermarks. */
   public void findStarts(
       Collection<TopicPartition> requested, Consumer<Map<TopicPartition, Long>> callback) {
-    find(requested, EARLIEST, callback);
+    find(requested, TopicCalls.EARLIEST, callback);
   }
 
   private void find(
@@ -85,15 +82,16 @@ public final class PartitionHighWatermarkLookup {
       long timestamp,
       Consumer<Map<TopicPartition, Long>> callback) {
     Map<TopicPartition, Long> offsets = new ConcurrentHashMap<>();
-    Map<BrokerClient, Map<String, List<ListOffsets.Request.Partition>>> remoteByLeader =
-        new HashMap<>();
+    Map<BrokerClient, List<Lookup>> remoteByLeader = new HashMap<>();
     ClusterImage image = cluster.get();
     for (TopicPartition partition : requested) {
       PartitionHandle hosted = partitions.find(partition);
       if (hosted != null && hosted.role().isLeader()) {
         offsets.put(
             partition,
-            timestamp == LATEST ? hosted.view().highWatermark() : hosted.view().logStartOffset());
+            timestamp == TopicCalls.LATEST
+                ? hosted.view().highWatermark()
+                : hosted.view().logStartOffset());
         continue;
       }
       PartitionImage partitionImage = image.partition(partition.topic(), partition.partition());
@@ -101,52 +99,30 @@ public final class PartitionHighWatermarkLookup {
           partitionImage == null ? null : clients.forBroker(image.broker(partitionImage.leader()));
       if (leader != null) {
         remoteByLeader
-            .computeIfAbsent(leader, client -> new HashMap<>())
-            .computeIfAbsent(partition.topic(), topic -> new ArrayList<>())
-            .add(new ListOffsets.Request.Partition(partition.partition(), -1, timestamp, 1));
+            .computeIfAbsent(leader, client -> new ArrayList<>())
+            .add(new Lookup(partition.topic(), partition.partition(), timestamp));
       }
     }
     if (remoteByLeader.isEmpty()) {
       callback.accept(offsets);
       return;
     }
-    AtomicInteger pendingRequests = new AtomicInteger(remoteByLeader.size());
-    Runnable onComplete =
-        () -> {
-          if (pendingRequests.decrementAndGet() == 0) {
-            callback.accept(offsets);
-          }
-        };
+    List<CompletableFuture<?>> pending = new ArrayList<>();
     remoteByLeader.forEach(
-        (leader, topics) -> sendListOffsets(leader, topics, offsets, onComplete));
+        (leader, lookups) ->
+            pending.add(
+                leader
+                    .send(TopicCalls.listOffsets(lookups, false, 0))
+                    .thenAccept(found -> collect(found, offsets))));
+    CompletableFuture.allOf(pending.toArray(CompletableFuture<?>[]::new))
+        .whenComplete((unused, failure) -> callback.accept(offsets));
   }
 
-  private static void sendListOffsets(
-      BrokerClient leader,
-      Map<String, List<ListOffsets.Request.Partition>> topics,
-      Map<TopicPartition, Long> offsets,
-      Runnable onComplete) {
-    List<ListOffsets.Request.Topic> requestTopics = new ArrayList<>();
-    topics.forEach(
-        (topic, requestPartitions) ->
-            requestTopics.add(new ListOffsets.Request.Topic(topic, requestPartitions)));
-    leader.send(
-        ApiKey.LIST_OFFSETS,
-        VERSION,
-        new ListOffsets.Request(-1, (byte) 0, requestTopics, 0),
-        ListOffsets.Response.class,
-        response -> {
-          for (ListOffsets.Response.TopicResponse topic : response.topics()) {
-            for (ListOffsets.Response.PartitionResponse partitionResponse : topic.partitions()) {
-              if (partitionResponse.errorCode() == ErrorCode.NONE.code()) {
-                offsets.put(
-                    new TopicPartition(topic.name(), partitionResponse.partitionIndex()),
-                    partitionResponse.offset());
-              }
-            }
-          }
-          onComplete.run();
-        },
-        failure -> onComplete.run());
+  private static void collect(List<Found> answers, Map<TopicPartition, Long> offsets) {
+    for (Found found : answers) {
+      if (found.error() == ErrorCode.NONE) {
+        offsets.put(new TopicPartition(found.topic(), found.partition()), found.offset());
+      }
+    }
   }
 }

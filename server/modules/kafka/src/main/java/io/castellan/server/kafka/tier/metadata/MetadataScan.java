@@ -4,7 +4,9 @@ import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.server.kafkaclient.KafkaSender;
-import io.netty.buffer.Unpooled;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Fetched;
+import io.castellan.server.lane.Failures;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -46,7 +48,7 @@ public final class MetadataScan {
                   ? append(
                       MetadataEvent.SegmentUpdated.barrier(
                           partition, NO_BROKER, System.currentTimeMillis()))
-                  : await(index, client.listOffset(leader(index), index, MetadataClient.LATEST)));
+                  : await(index, client.listOffset(leader(index), index, TopicCalls.LATEST)));
       caches.put(index, cache);
     }
     return cache.segments(partition);
@@ -69,11 +71,10 @@ public final class MetadataScan {
 
   private SegmentMetadataCache read(int index, long end) throws IOException {
     MetadataCursor cursor = new MetadataCursor();
-    cursor.position =
-        await(index, client.listOffset(leader(index), index, MetadataClient.EARLIEST));
+    cursor.position = await(index, client.listOffset(leader(index), index, TopicCalls.EARLIEST));
     while (cursor.position < end) {
       long before = cursor.position;
-      for (MetadataClient.Fetched fetched :
+      for (Fetched fetched :
           await(
               index,
               client.fetch(leader(index), List.of(MetadataClient.from(index, -1, before, -1))))) {
@@ -81,7 +82,7 @@ public final class MetadataScan {
           throw failure(index, MetadataClient.describe(fetched.error()));
         }
         try {
-          cursor.apply(Unpooled.wrappedBuffer(fetched.batches()));
+          cursor.apply(fetched.batches());
         } catch (InvalidRecordException | DecodeException | IllegalArgumentException e) {
           throw failure(
               index, "the record at offset " + cursor.position + " is damaged: " + e.getMessage());
@@ -105,7 +106,7 @@ public final class MetadataScan {
     try {
       return response.join();
     } catch (CompletionException e) {
-      throw failure(index, Retry.message(e));
+      throw failure(index, Failures.message(e));
     }
   }
 

@@ -2,11 +2,12 @@ package io.castellan.server.kafka.tier.metadata;
 
 import io.castellan.kafka.protocol.DecodeException;
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Fetched;
+import io.castellan.server.kafkaclient.TopicCalls.From;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
-import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,13 +55,12 @@ final class PartitionReader {
   }
 
   /** Returns what to fetch next, or null if the reader has to wait. */
-  Fetch.Request.@Nullable Partition poll(MetadataClient client, LogCluster.Placement placement) {
+  @Nullable From poll(MetadataClient client, LogCluster.Placement placement) {
     if (cursor.position < 0) {
       Long first =
-          start.poll(
-              placement.leader(), to -> client.listOffset(to, index, MetadataClient.EARLIEST));
+          start.poll(placement.leader(), to -> client.listOffset(to, index, TopicCalls.EARLIEST));
       Long last =
-          end.poll(placement.leader(), to -> client.listOffset(to, index, MetadataClient.LATEST));
+          end.poll(placement.leader(), to -> client.listOffset(to, index, TopicCalls.LATEST));
       if (first == null || last == null) {
         return null;
       }
@@ -85,16 +85,18 @@ final class PartitionReader {
   /**
    * Applies fetched records. It stops at one that it cannot parse, and makes the cache unavailable,
    * because a segment that is missing from it would look like a gap in the remote log.
+   *
+   * @param leaderEpoch that of the request, which a leader in another epoch refuses
    */
-  void onFetched(MetadataClient.Fetched fetched) {
+  void onFetched(Fetched fetched, int leaderEpoch) {
     if (fetched.error() != ErrorCode.NONE) {
       onFailure(MetadataClient.describe(fetched.error()));
       return;
     }
-    confirmedEpoch = fetched.leaderEpoch();
+    confirmedEpoch = leaderEpoch;
     long before = cursor.position;
     try {
-      cursor.apply(Unpooled.wrappedBuffer(fetched.batches()));
+      cursor.apply(fetched.batches());
       if (cursor.position > before) {
         badRecord = null; // Another replica had an intact copy.
       }

@@ -2,13 +2,16 @@ package io.castellan.server.kafka.tier.metadata;
 
 import static io.castellan.server.kafka.tier.metadata.MetadataClient.TOPIC;
 
-import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.PartitionDeletion;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentAdded;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentId;
 import io.castellan.server.kafka.tier.metadata.MetadataEvent.SegmentUpdated;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment.State;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Fetched;
+import io.castellan.server.kafkaclient.TopicCalls.From;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.Placement;
@@ -339,17 +342,17 @@ public final class RemoteLogMetadata implements AutoCloseable {
       creation.failed(
           "%s Start more brokers, or lower %s"
               .formatted(
-                  Retry.message(failure), config.prefix() + MetadataConfig.REPLICATION_FACTOR));
+                  Failures.message(failure), config.prefix() + MetadataConfig.REPLICATION_FACTOR));
     } else {
-      creation.failed(Retry.message(failure));
+      creation.failed(Failures.message(failure));
     }
   }
 
   private void fetch(List<Placement> placements) {
-    Map<Integer, Deque<Fetch.Request.Partition>> byLeader = new HashMap<>();
+    Map<Integer, Deque<From>> byLeader = new HashMap<>();
     for (PartitionReader reader : readers.values()) {
       Placement placement = placements.get(reader.index);
-      Fetch.Request.Partition next = reader.poll(client, placement);
+      From next = reader.poll(client, placement);
       if (next != null && !fetching.contains(placement.leader())) {
         var wanted = byLeader.computeIfAbsent(placement.leader(), leader -> new ArrayDeque<>());
         // Writes must not wait for the backlog of a partition that is being loaded.
@@ -363,7 +366,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
     byLeader.forEach((leader, wanted) -> fetch(leader, List.copyOf(wanted)));
   }
 
-  private void fetch(int leader, List<Fetch.Request.Partition> wanted) {
+  private void fetch(int leader, List<From> wanted) {
     Map<Integer, PartitionReader> asked = new HashMap<>();
     wanted.forEach(each -> asked.put(each.partition(), readers.get(each.partition())));
     fetching.add(leader);
@@ -372,13 +375,14 @@ public final class RemoteLogMetadata implements AutoCloseable {
             .fetch(leader, wanted)
             .whenComplete(
                 (fetched, failure) ->
-                    lane.execute(() -> onFetched(leader, asked, fetched, failure)));
+                    lane.execute(() -> onFetched(leader, wanted, asked, fetched, failure)));
   }
 
   private void onFetched(
       int leader,
+      List<From> wanted,
       Map<Integer, PartitionReader> asked,
-      @Nullable List<MetadataClient.Fetched> response,
+      @Nullable List<Fetched> response,
       @Nullable Throwable failure) {
     fetching.remove(leader);
     List<Placement> placements = cluster.partitions(TOPIC);
@@ -389,16 +393,18 @@ public final class RemoteLogMetadata implements AutoCloseable {
                 readers.get(reader.index) != reader
                     || reader.index >= placements.size()
                     || placements.get(reader.index).leader() != leader);
-    for (MetadataClient.Fetched fetched :
-        Objects.requireNonNullElse(response, List.<MetadataClient.Fetched>of())) {
+    Map<Integer, Integer> epochs = new HashMap<>();
+    wanted.forEach(from -> epochs.put(from.partition(), from.leaderEpoch()));
+    for (Fetched fetched : Objects.requireNonNullElse(response, List.<Fetched>of())) {
       PartitionReader reader = asked.remove(fetched.partition());
       if (reader != null && fetched.truncated()) {
         reload(reader);
       } else if (reader != null) {
-        reader.onFetched(fetched);
+        reader.onFetched(fetched, epochs.getOrDefault(fetched.partition(), -1));
       }
     }
-    String reason = failure == null ? "its leader did not respond for it" : Retry.message(failure);
+    String reason =
+        failure == null ? "its leader did not respond for it" : Failures.message(failure);
     asked.values().forEach(reader -> reader.onFailure(reason));
   }
 
@@ -497,7 +503,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
 
     private CompletableFuture<Long> send(int leader) {
       return write == null
-          ? client.listOffset(leader, index, MetadataClient.LATEST)
+          ? client.listOffset(leader, index, TopicCalls.LATEST)
           : client.append(leader, index, lane.clock().wallClockMs(), write);
     }
 

@@ -1,9 +1,8 @@
 package io.castellan.server.kafka.tier.metadata;
 
+import io.castellan.server.lane.Failures;
 import io.castellan.server.lane.Lane;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -56,7 +55,7 @@ final class Retry {
       succeeded();
     } else if (leader == sentTo) {
       sentTo = -1;
-      failed(message(failure));
+      failed(Failures.message(failure));
     }
   }
 
@@ -88,10 +87,5 @@ final class Retry {
   /** Like {@link #cause}, but null until the failures have lasted for a while. */
   @Nullable String lastingCause() {
     return lane.clock().monotonicMs() - firstFailureMs >= GRACE_MS ? cause : null;
-  }
-
-  static String message(Throwable failure) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    return String.valueOf(Objects.requireNonNullElse(cause, failure).getMessage());
   }
 }

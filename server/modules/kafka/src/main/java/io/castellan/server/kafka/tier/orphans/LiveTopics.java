@@ -2,13 +2,13 @@ package io.castellan.server.kafka.tier.orphans;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
 /** What the brokers say about some topics. Every broker is asked, because one may lag behind. */
 final class LiveTopics {
   private static final int METADATA_WITH_IDS = 10;
-  private static final int OFFSETS_WITH_LOCAL_START = 8;
 
   private final Map<Integer, BlockingKafkaClient> brokers = new HashMap<>();
   private final Map<Uuid, Metadata.Response.Topic> topics = new HashMap<>();
@@ -114,19 +113,9 @@ final class LiveTopics {
     if (leader == null) {
       return -1;
     }
-    var wanted =
-        List.of(new ListOffsets.Request.Partition(partition.partition(), -1, timestamp, 1));
-    var request =
-        new ListOffsets.Request(
-            -1, (byte) 0, List.of(new ListOffsets.Request.Topic(partition.topic(), wanted)), 0);
-    var found =
-        leader
-            .send(KafkaCall.of(request, ListOffsets.Response.class).since(OFFSETS_WITH_LOCAL_START))
-            .topics()
-            .get(0)
-            .partitions()
-            .get(0);
-    return found.errorCode() == 0 ? found.offset() : -1;
+    var lookup = new TopicCalls.Lookup(partition.topic(), partition.partition(), timestamp);
+    var found = leader.send(TopicCalls.listOffset(lookup));
+    return found.error() == ErrorCode.NONE ? found.offset() : -1;
   }
 
   KafkaSender client(int brokerId) {

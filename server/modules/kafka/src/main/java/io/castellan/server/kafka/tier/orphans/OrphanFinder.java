@@ -6,6 +6,7 @@ import io.castellan.server.kafka.tier.metadata.MetadataScan;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
 import io.castellan.server.kafka.tier.metadata.RemoteSegments;
+import io.castellan.server.kafkaclient.TopicCalls;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
@@ -13,8 +14,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Decides which stored segments of a partition are orphans, and whether they may be removed. */
 record OrphanFinder(LiveTopics topics, MetadataScan metadata, List<String> unknownTopicIds) {
-  private static final long EARLIEST = -2;
-  private static final long EARLIEST_LOCAL = -4;
 
   enum Cause {
     NO_METADATA(true, "not in __remote_log_metadata"),
@@ -59,8 +58,8 @@ record OrphanFinder(LiveTopics topics, MetadataScan metadata, List<String> unkno
 
   private Cause causeInLiveTopic(RemotePartition partition, RemoteSegments known)
       throws IOException, InterruptedException {
-    long covered = topics.offset(partition, EARLIEST);
-    long localStart = topics.offset(partition, EARLIEST_LOCAL);
+    long covered = topics.offset(partition, TopicCalls.EARLIEST);
+    long localStart = topics.offset(partition, TopicCalls.EARLIEST_LOCAL);
     if (covered < 0 || localStart < 0) {
       return Cause.NO_LEADER;
     }

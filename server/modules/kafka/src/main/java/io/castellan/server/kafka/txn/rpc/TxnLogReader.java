@@ -1,12 +1,8 @@
 package io.castellan.server.kafka.txn.rpc;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
-import io.castellan.kafka.protocol.message.Fetch;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Records;
-import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.kafka.coordinator.CoordinatorLoader;
 import io.castellan.server.kafka.coordinator.CoordinatorLog;
 import io.castellan.server.kafka.coordinator.ReplayListener;
@@ -23,8 +19,12 @@ import io.castellan.server.kafka.txn.core.TxnOutcomeFinder;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Fetched;
+import io.castellan.server.kafkaclient.TopicCalls.Found;
+import io.castellan.server.kafkaclient.TopicCalls.From;
+import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -39,14 +39,8 @@ import org.jspecify.annotations.Nullable;
  * another. Blocks the calling thread.
  */
 public final class TxnLogReader {
-  private static final int FETCH_VERSION = 4;
-
-  /** The first version in which a new leader withholds a stale high watermark (KIP-207). */
-  private static final int LIST_OFFSETS_VERSION = 5;
 
   private static final int FETCH_BYTES = 1 << 20;
-  private static final long LATEST = -1;
-  private static final long EARLIEST = -2;
 
   private final HostedPartitionRegistry partitions;
   private final CoordinatorLog localLog;
@@ -60,8 +54,6 @@ public final class TxnLogReader {
       this.error = error;
     }
   }
-
-  private record Fetched(short errorCode, ByteBuf batches) {}
 
   public TxnLogReader(
       HostedPartitionRegistry partitions,
@@ -139,10 +131,13 @@ public final class TxnLogReader {
   private static void readRemote(
       BrokerClient client, PartitionImage partition, CoordinatorLog.BatchSink sink)
       throws ReadException, InvalidRecordException {
-    long end = listOffset(client, partition, LATEST);
-    long offset = end == 0 ? 0 : listOffset(client, partition, EARLIEST);
+    long end = listOffset(client, partition, TopicCalls.LATEST);
+    long offset = end == 0 ? 0 : listOffset(client, partition, TopicCalls.EARLIEST);
     while (offset < end) {
-      ByteBuf batches = fetch(client, partition.partition(), offset);
+      var wanted = new From(TransactionStateTopic.NAME, partition.partition(), offset, FETCH_BYTES);
+      Fetched fetched = call(client, TopicCalls.fetch(wanted));
+      check(fetched.error());
+      ByteBuf batches = fetched.batches();
       long from = offset;
       int wholeBytes = 0;
       for (Records records = new Records().wrap(batches); records.next(); ) {
@@ -150,7 +145,6 @@ public final class TxnLogReader {
         wholeBytes = records.position() + records.sizeInBytes();
       }
       if (offset <= from) {
-        // A quota has throttled the fetch.
         throw new ReadException(ErrorCode.OFFSET_NOT_AVAILABLE);
       }
       sink.onBatches(batches.writerIndex(wholeBytes));
@@ -160,68 +154,24 @@ public final class TxnLogReader {
   private static long listOffset(BrokerClient client, PartitionImage partition, long timestamp)
       throws ReadException {
     // The epoch fences a former leader, whose log would lack transactions in progress.
-    var topic =
-        new ListOffsets.Request.Topic(
-            TransactionStateTopic.NAME,
-            List.of(
-                new ListOffsets.Request.Partition(
-                    partition.partition(), partition.leaderEpoch(), timestamp, 1)));
-    var request = new ListOffsets.Request(-1, (byte) 0, List.of(topic), 0);
-    ListOffsets.Response response =
-        call(client, LIST_OFFSETS_VERSION, KafkaCall.of(request, ListOffsets.Response.class));
-    var result = response.topics().get(0).partitions().get(0);
-    check(result.errorCode());
-    return result.offset();
+    var lookup =
+        new Lookup(
+            TransactionStateTopic.NAME, partition.partition(), timestamp, partition.leaderEpoch());
+    Found found =
+        call(client, TopicCalls.listOffset(lookup).since(TopicCalls.MONOTONIC_OFFSETS_VERSION));
+    check(found.error());
+    return found.offset();
   }
 
-  private static ByteBuf fetch(BrokerClient client, int partition, long offset)
-      throws ReadException {
-    var position =
-        new Fetch.Request.Partition(
-            partition, -1, offset, -1, -1, FETCH_BYTES, Uuid.ZERO, Long.MAX_VALUE);
-    var topic = new Fetch.Request.Topic(TransactionStateTopic.NAME, Uuid.ZERO, List.of(position));
-    var request =
-        new Fetch.Request(
-            null,
-            -1,
-            new Fetch.Request.ReplicaState(-1, -1),
-            0,
-            0,
-            FETCH_BYTES,
-            (byte) 0,
-            0,
-            -1,
-            List.of(topic),
-            List.of(),
-            "");
-    Fetched fetched =
-        call(
-            client,
-            FETCH_VERSION,
-            KafkaCall.of(request, Fetch.Response.class).map(TxnLogReader::copy));
-    check(fetched.errorCode);
-    return fetched.batches;
-  }
-
-  private static Fetched copy(Fetch.Response response) {
-    Fetch.Response.PartitionData data = response.responses().get(0).partitions().get(0);
-    return new Fetched(
-        data.errorCode(),
-        data.records() instanceof BufferedRecords records
-            ? Unpooled.copiedBuffer(records.buffer())
-            : Unpooled.EMPTY_BUFFER);
-  }
-
-  private static void check(short errorCode) throws ReadException {
-    if (errorCode != ErrorCode.NONE.code()) {
-      throw new ReadException(ErrorCode.forCode(errorCode));
+  private static void check(ErrorCode error) throws ReadException {
+    if (error != ErrorCode.NONE) {
+      throw new ReadException(error);
     }
   }
 
-  private static <T> T call(BrokerClient client, int version, KafkaCall<?, T> call)
-      throws ReadException {
+  private static <T> T call(BrokerClient client, KafkaCall<?, T> call) throws ReadException {
     try {
-      return BlockingKafkaClient.await(client.send(call.versions(version, version)));
+      return BlockingKafkaClient.await(client.send(call));
     } catch (IOException e) {
       throw new ReadException(ErrorCode.NETWORK_EXCEPTION);
     } catch (InterruptedException e) {

@@ -1,31 +1,30 @@
 package io.castellan.server.schemas.registry.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.DescribeGroups;
-import io.castellan.kafka.protocol.message.Fetch;
-import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
-import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.kafka.protocol.schema.BufferedRecords;
-import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafkaclient.BrokerPool;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.castellan.server.kafkaclient.TopicCalls.Fetched;
+import io.castellan.server.kafkaclient.TopicCalls.Found;
+import io.castellan.server.kafkaclient.TopicCalls.From;
+import io.castellan.server.kafkaclient.TopicCalls.Lookup;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
 import java.io.InterruptedIOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -53,10 +52,7 @@ final class SchemasTopic implements AutoCloseable {
   /** A larger batch is compressed, so that it fits the default {@code max.message.bytes}. */
   private static final int MAX_PLAIN_BYTES = 512 << 10;
 
-  private static final int LAST_VERSION_BY_NAME = 12;
   private static final byte TOPIC_RESOURCE = 2;
-  private static final long LATEST = -1;
-  private static final long EARLIEST = -2;
 
   /** A request got no response in time. */
   static final class Timeout extends IOException {
@@ -71,9 +67,9 @@ final class SchemasTopic implements AutoCloseable {
   private final Supplier<@Nullable LogCluster> brokers;
 
   /** Two connections, so that reads do not wait behind an append's replication. */
-  private final Connection reads = new Connection();
+  private final BrokerPool reads = new BrokerPool(this::connect);
 
-  private final Connection writes = new Connection();
+  private final BrokerPool writes = new BrokerPool(this::connect);
 
   /**
    * Creates a client that connects on first use.
@@ -137,25 +133,20 @@ final class SchemasTopic implements AutoCloseable {
    * Returns the high watermark and the leader's epoch. Unlike a fetch, this fails while a new
    * leader's high watermark is behind its predecessor's (KIP-207).
    */
-  ListOffsets.Response.PartitionResponse end() throws IOException {
-    return offset(LATEST);
+  Found end() throws IOException {
+    return offset(TopicCalls.LATEST);
   }
 
   long start() throws IOException {
-    return offset(EARLIEST).offset();
+    return offset(TopicCalls.EARLIEST).offset();
   }
 
-  private ListOffsets.Response.PartitionResponse offset(long timestamp) throws IOException {
-    var partition = new ListOffsets.Request.Partition(0, -1, timestamp, 1);
-    var topics = List.of(new ListOffsets.Request.Topic(name, List.of(partition)));
+  private Found offset(long timestamp) throws IOException {
     var call =
-        KafkaCall.of(
-                new ListOffsets.Request(-1, (byte) 0, topics, LOOKUP_TIMEOUT_MS),
-                ListOffsets.Response.class)
-            .since(5)
-            .map(response -> response.topics().get(0).partitions().get(0));
-    var found = reads.send(leader(), call, LOOKUP_TIMEOUT_MS);
-    check(found.errorCode());
+        TopicCalls.listOffset(new Lookup(name, 0, timestamp))
+            .since(TopicCalls.MONOTONIC_OFFSETS_VERSION);
+    Found found = send(reads, leader(), call, LOOKUP_TIMEOUT_MS);
+    check(found.error().code());
     return found;
   }
 
@@ -168,47 +159,20 @@ final class SchemasTopic implements AutoCloseable {
         KafkaCall.of(
                 new OffsetForLeaderEpoch.Request(-1, topics), OffsetForLeaderEpoch.Response.class)
             .map(response -> response.topics().get(0).partitions().get(0));
-    var found = reads.send(leader(), call, LOOKUP_TIMEOUT_MS);
+    var found = send(reads, leader(), call, LOOKUP_TIMEOUT_MS);
     check(found.errorCode());
     return found.endOffset();
   }
 
   /** Returns batches from an offset, or null if the log no longer has that offset. */
   @Nullable ByteBuf fetch(long offset) throws IOException {
-    record Fetched(short errorCode, byte[] batches) {}
-    var partition =
-        new Fetch.Request.Partition(0, -1, offset, -1, -1, FETCH_BYTES, Uuid.ZERO, Long.MAX_VALUE);
-    var request =
-        new Fetch.Request(
-            null,
-            -1,
-            new Fetch.Request.ReplicaState(-1, -1),
-            /* maxWaitMs= */ 0,
-            /* minBytes= */ 0,
-            FETCH_BYTES,
-            /* isolationLevel= */ (byte) 0,
-            /* sessionId= */ 0,
-            /* sessionEpoch= */ -1,
-            List.of(new Fetch.Request.Topic(name, Uuid.ZERO, List.of(partition))),
-            List.of(),
-            "");
-    var call =
-        KafkaCall.of(request, Fetch.Response.class)
-            .versions(4, LAST_VERSION_BY_NAME)
-            .map(response -> response.responses().get(0).partitions().get(0))
-            .map(
-                data ->
-                    new Fetched(
-                        data.errorCode(),
-                        data.records() instanceof BufferedRecords records
-                            ? ByteBufUtil.getBytes(records.buffer())
-                            : new byte[0]));
-    Fetched fetched = reads.send(leader(), call, TIMEOUT_MS);
-    if (ErrorCode.forCode(fetched.errorCode()) == ErrorCode.OFFSET_OUT_OF_RANGE) {
+    var call = TopicCalls.fetch(new From(name, 0, offset, FETCH_BYTES));
+    Fetched fetched = send(reads, leader(), call, TIMEOUT_MS);
+    if (fetched.truncated()) {
       return null;
     }
-    check(fetched.errorCode());
-    return Unpooled.wrappedBuffer(fetched.batches());
+    check(fetched.error().code());
+    return fetched.batches();
   }
 
   /**
@@ -222,15 +186,9 @@ final class SchemasTopic implements AutoCloseable {
     if (batch.readableBytes() > MAX_PLAIN_BYTES) {
       batch = encode(offset, records, writeId, Compression.GZIP);
     }
-    var data = List.of(new Produce.Request.PartitionProduceData(0, RecordsPayload.of(batch)));
-    var topics = List.of(new Produce.Request.TopicProduceData(name, Uuid.ZERO, data));
-    var call =
-        KafkaCall.of(
-                new Produce.Request(null, (short) -1, TIMEOUT_MS, topics), Produce.Response.class)
-            .versions(3, LAST_VERSION_BY_NAME)
-            .map(response -> response.responses().get(0).partitionResponses().get(0));
+    var call = TopicCalls.produce(name, 0, batch, TIMEOUT_MS);
     int leader = leader();
-    var response = writes.send(leader, call, TIMEOUT_MS);
+    var response = send(writes, leader, call, TIMEOUT_MS);
     switch (ErrorCode.forCode(response.errorCode())) {
       case MESSAGE_TOO_LARGE, RECORD_LIST_TOO_LARGE ->
           throw new RegistryException(
@@ -267,7 +225,7 @@ final class SchemasTopic implements AutoCloseable {
                 new DescribeConfigs.Request(List.of(resource), false, false),
                 DescribeConfigs.Response.class)
             .map(response -> response.results().get(0));
-    var result = writes.send(leader(), call, LOOKUP_TIMEOUT_MS);
+    var result = send(writes, leader(), call, LOOKUP_TIMEOUT_MS);
     check(result.errorCode());
     String policy = result.configs().get(0).value();
     if (cluster().partitions(name).size() > 1) {
@@ -296,13 +254,34 @@ final class SchemasTopic implements AutoCloseable {
         KafkaCall.of(
                 new DescribeGroups.Request(List.of(group), false), DescribeGroups.Response.class)
             .map(response -> response.groups().get(0));
-    var found = writes.send(coordinator, call, LOOKUP_TIMEOUT_MS);
+    var found = send(writes, coordinator, call, LOOKUP_TIMEOUT_MS);
     if (ErrorCode.forCode(found.errorCode()) != ErrorCode.GROUP_ID_NOT_FOUND) {
       check(found.errorCode());
     }
     return found.members().isEmpty() || found.protocolType().equals("consumer")
         ? null
         : found.members().get(0).clientHost();
+  }
+
+  private KafkaSender connect(int brokerId) {
+    try {
+      return cluster().conditionalClient(brokerId);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** A failure closes the pool's connections, which may be those of a broker that has restarted. */
+  private static <T> T send(BrokerPool pool, int brokerId, KafkaCall<?, T> call, int timeoutMs)
+      throws IOException {
+    try {
+      return await(pool.send(brokerId, call), timeoutMs);
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    } catch (IOException e) {
+      pool.close();
+      throw e;
+    }
   }
 
   private static void check(short errorCode) throws IOException {
@@ -332,29 +311,5 @@ final class SchemasTopic implements AutoCloseable {
   public void close() {
     reads.close();
     writes.close();
-  }
-
-  /** The clients of the brokers in use. A failure closes them all, whatever has caused it. */
-  private final class Connection {
-    private final Map<Integer, KafkaSender> clients = new HashMap<>();
-
-    <T> T send(int brokerId, KafkaCall<?, T> call, int timeoutMs) throws IOException {
-      try {
-        return await(client(brokerId).send(call), timeoutMs);
-      } catch (IOException e) {
-        close();
-        throw e;
-      }
-    }
-
-    private synchronized KafkaSender client(int brokerId) throws IOException {
-      LogCluster cluster = cluster();
-      return clients.computeIfAbsent(brokerId, cluster::conditionalClient);
-    }
-
-    synchronized void close() {
-      clients.values().forEach(KafkaSender::close);
-      clients.clear();
-    }
   }
 }
