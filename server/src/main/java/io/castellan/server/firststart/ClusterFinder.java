@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.Endpoint;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.QuorumVoter;
 import io.castellan.server.ensemble.ControllerHandshakeRequest;
@@ -39,8 +40,7 @@ import org.slf4j.LoggerFactory;
  */
 final class ClusterFinder implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(ClusterFinder.class);
-  private static final int MIN_PAUSE_MS = 20;
-  private static final int MAX_PAUSE_MS = 500;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(20, 500);
 
   /**
    * How long a majority of new voters waits for the rest, one of which may have the log of an
@@ -103,7 +103,7 @@ final class ClusterFinder implements AutoCloseable {
         others.values());
     long startNanos = System.nanoTime();
     long loggedNanos = startNanos;
-    for (int pauseMs = MIN_PAUSE_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_PAUSE_MS)) {
+    for (int attempt = 1; ; attempt++) {
       Map<Integer, ControllerAnswer> answers = ask(probes);
       try {
         ControllerAnswer cluster =
@@ -124,7 +124,10 @@ final class ClusterFinder implements AutoCloseable {
         loggedNanos = System.nanoTime();
         logWaiting(answers);
       }
-      transport.eventLoops().schedule(() -> {}, pauseMs, TimeUnit.MILLISECONDS).await();
+      transport
+          .eventLoops()
+          .schedule(() -> {}, BACKOFF.delayMs(attempt), TimeUnit.MILLISECONDS)
+          .await();
     }
   }
 

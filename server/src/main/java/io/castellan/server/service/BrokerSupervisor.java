@@ -1,5 +1,6 @@
 package io.castellan.server.service;
 
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -30,9 +31,9 @@ final class BrokerSupervisor implements AutoCloseable {
 
   private final BrokerStarter brokerStarter;
   private final Supplier<@Nullable Dependent> dependent;
-  private final long initialBackoffMs;
+  private final RetryBackoff backoff;
   private final Lane lane;
-  private long backoffMs;
+  private int failures;
   private int attempt;
 
   private volatile @Nullable KafkaBroker broker;
@@ -67,8 +68,7 @@ final class BrokerSupervisor implements AutoCloseable {
       BiConsumer<Lane, Throwable> onFailure) {
     this.brokerStarter = brokerStarter;
     this.dependent = dependent;
-    this.initialBackoffMs = initialBackoffMs;
-    this.backoffMs = initialBackoffMs;
+    this.backoff = new RetryBackoff(initialBackoffMs, MAX_BACKOFF_MS);
     this.lane = new Lane("broker-supervisor", QUEUE_CAPACITY, Clock.SYSTEM, onFailure);
   }
 
@@ -126,6 +126,7 @@ final class BrokerSupervisor implements AutoCloseable {
   private void scheduleRestart(String reason) {
     failed = true;
     attempt++;
+    long backoffMs = backoff.delayMs(++failures);
     LOG.error(
         "The broker is down, but the ZooKeeper server in this process keeps serving. Fix the disks"
             + " in log.dirs; the broker restarts by itself once one directory is usable reason=[{}]"
@@ -133,7 +134,6 @@ final class BrokerSupervisor implements AutoCloseable {
         reason,
         backoffMs / 1_000);
     lane.schedule(backoffMs, this::restart);
-    backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
   }
 
   private void restart() {
@@ -148,7 +148,7 @@ final class BrokerSupervisor implements AutoCloseable {
         server.onBrokerRestarted();
       }
       failed = false;
-      backoffMs = initialBackoffMs;
+      failures = 0;
       LOG.info("Restarted the broker, because a failed log directory is usable again");
     } catch (Exception e) {
       if (!closing) {

@@ -8,6 +8,7 @@ import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.peer.Link;
 import io.castellan.server.amqp.shard.ShardApi.Request;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.castellan.server.lane.Lane;
@@ -31,8 +32,7 @@ import org.slf4j.LoggerFactory;
 final class Shard {
   private static final Logger log = LoggerFactory.getLogger(Shard.class);
   private static final int READ_BYTES = 1 << 20;
-  private static final long MIN_BACKOFF_MS = 50;
-  private static final long MAX_BACKOFF_MS = 5000;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(50, 5_000);
 
   /** After this many ticks without a block, a replica lets go of its last file. */
   private static final int IDLE_TICKS = 40;
@@ -63,7 +63,7 @@ final class Shard {
   private int rolledTicks;
   private boolean reading;
   private boolean restarted = true;
-  private long backoffMs;
+  private int failures;
   private long retryAtMs = Long.MIN_VALUE;
   private volatile boolean warm;
 
@@ -185,7 +185,7 @@ final class Shard {
           new ShardLeader(id, records, epoch, replaying, lane, host, restarted, turn, this::fail);
       restarted = false;
       if (from > 0) {
-        leader.afterCommit(() -> backoffMs = 0);
+        leader.afterCommit(() -> failures = 0);
       }
       serveEarly();
     }
@@ -244,13 +244,13 @@ final class Shard {
 
   private void fail(String reason, boolean damaged) {
     // The first failures are normal when a leader changes.
-    if (backoffMs >= MAX_BACKOFF_MS / 4) {
+    if (BACKOFF.delayMs(failures) >= BACKOFF.maxMs() / 4) {
       log.warn(
           "The AMQP queues of a partition are unavailable; will try again partition={} reason={}",
           id,
           reason);
     }
-    backoffMs = Math.min(MAX_BACKOFF_MS, Math.max(MIN_BACKOFF_MS, 2 * backoffMs));
+    long backoffMs = BACKOFF.delayMs(++failures);
     retryAtMs = lane.clock().monotonicMs() + backoffMs;
     lane.schedule(backoffMs + 1, this::step);
     stepDown(damaged);

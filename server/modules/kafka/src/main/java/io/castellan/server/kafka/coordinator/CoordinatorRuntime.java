@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.LaneGroup;
 import io.castellan.server.metrics.ConcurrentSummaryMetric;
@@ -49,10 +50,8 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    */
   private static final int MAX_INLINE_RESPONSES = 16;
 
-  /** The backoff after the first failed load. It doubles with each further failure. */
-  private static final int MIN_RELOAD_BACKOFF_MS = 1000;
-
-  private static final int MAX_RELOAD_BACKOFF_MS = 60_000;
+  /** Between attempts to load a shard. */
+  private static final RetryBackoff BACKOFF = new RetryBackoff(1_000, 60_000);
 
   private final String topic;
   private final LaneGroup lanes;
@@ -85,7 +84,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
      */
     int loadGeneration;
 
-    int reloadBackoffMs = MIN_RELOAD_BACKOFF_MS;
+    int failedLoads;
     CoordinatorTimer timer;
     @Nullable S shard;
     PendingTransactionalRecords openTransactions = new PendingTransactionalRecords();
@@ -132,7 +131,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
             unload(context);
             context.leaderEpoch = leaderEpoch;
             context.loading = true;
-            context.reloadBackoffMs = MIN_RELOAD_BACKOFF_MS;
+            context.failedLoads = 0;
             startLoad(context);
           }
         });
@@ -233,8 +232,7 @@ public final class CoordinatorRuntime<S extends CoordinatorShard> {
    * error was transient or the log contents have changed.
    */
   private void scheduleReload(PartitionContext context, ErrorCode outcome) {
-    int backoffMs = context.reloadBackoffMs;
-    context.reloadBackoffMs = Math.min(2 * backoffMs, MAX_RELOAD_BACKOFF_MS);
+    long backoffMs = BACKOFF.delayMs(++context.failedLoads);
     log.error(
         "Failed to load coordinator state, will retry; clients get COORDINATOR_LOAD_IN_PROGRESS"
             + " until then topic={} partition={} error={} retryInMs={}",

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.KraftSettings;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.kraft.controller.QuorumController;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.BrokerImage;
@@ -38,8 +39,7 @@ final class BrokerProbes {
   private static final int REFUSALS = 2;
   private static final int RETRY_MS = 50;
   private static final int CONNECT_TIMEOUT_MS = 2_000;
-  private static final int FIRST_CHECK_MS = 250;
-  private static final int LAST_CHECK_MS = 60_000;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(250, 60_000);
 
   /** How often a suspected broker is probed. A dying process closes its sockets one by one. */
   private static final int ATTEMPTS = 6;
@@ -87,7 +87,7 @@ final class BrokerProbes {
         Target target = new Target(broker);
         targets.put(broker.id(), target);
         closeHooks.computeIfAbsent(broker.id(), id -> () -> lane.execute(() -> suspect(id)));
-        checkReachable(target, FIRST_CHECK_MS);
+        checkReachable(target, 1);
       }
     }
   }
@@ -106,14 +106,13 @@ final class BrokerProbes {
   }
 
   /** An Apache Kafka broker opens its ports only after it has been unfenced. */
-  private void checkReachable(Target target, int retryMs) {
+  private void checkReachable(Target target, int attempt) {
     probe(
         target,
         outcome -> {
           target.isReachable = outcome == Outcome.CONNECTED;
           if (!target.isReachable) {
-            lane.schedule(
-                retryMs, () -> checkReachable(target, Math.min(2 * retryMs, LAST_CHECK_MS)));
+            lane.schedule(BACKOFF.delayMs(attempt), () -> checkReachable(target, attempt + 1));
           }
         });
   }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.tier;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.store.UnsupportedTopics;
 import io.castellan.server.kafka.tier.layout.StoredSegment;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
@@ -26,7 +27,7 @@ final class StoreSweeper implements LeaderTask.Work {
   private final TierContext context;
   private final TieredPartition partition;
   private final AtomicBoolean requested = new AtomicBoolean();
-  private long delayMs;
+  private int sweeps;
   private long nextMs;
 
   StoreSweeper(TierContext context, TieredPartition partition) {
@@ -47,14 +48,14 @@ final class StoreSweeper implements LeaderTask.Work {
     long nowMs = context.clock.monotonicMs();
     long intervalMs = Math.min(context.intervalMs, MAX_DELAY_MS);
     if (requested.getAndSet(false) || isNewEpoch) {
-      delayMs = intervalMs;
+      sweeps = 0;
       nextMs = nowMs;
     }
     if (nowMs >= nextMs) {
       sweep();
+      long delayMs = new RetryBackoff(intervalMs, MAX_DELAY_MS).delayMs(++sweeps);
       nextMs =
           nowMs + (context.orphans.has(partition.id()) ? REPORT_INTERVALS * intervalMs : delayMs);
-      delayMs = Math.min(2 * delayMs, MAX_DELAY_MS);
     }
     settleUploads();
     return false;

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.RequestHeader;
 import io.castellan.kafka.protocol.schema.Api;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.raft.core.LeaderAndEpoch;
 import io.castellan.server.kafkaclient.BrokerApiVersions;
 import io.castellan.server.kafkaclient.BrokerClient;
@@ -29,8 +30,7 @@ import org.jspecify.annotations.Nullable;
  * 0 allows a single attempt.
  */
 public final class ControllerChannel implements AutoCloseable {
-  private static final int RETRY_MS = 25;
-  private static final int MAX_RETRY_MS = 400;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(25, 400);
   private static final int MAX_RESPONSE_BYTES = 100 << 20;
 
   /** Builds a request for the controller that it is about to go to. */
@@ -117,7 +117,7 @@ public final class ControllerChannel implements AutoCloseable {
       disconnect();
     }
     for (Call<?> call : List.copyOf(backingOff)) {
-      call.backoffMs = RETRY_MS;
+      call.failures = 0;
       call.resume();
     }
   }
@@ -162,7 +162,7 @@ public final class ControllerChannel implements AutoCloseable {
     private final long deadlineMs;
     private final Consumer<R> onResponse;
     private final Consumer<Failure> onFailure;
-    private int backoffMs = RETRY_MS;
+    private int failures;
 
     Call(
         Class<R> responseType,
@@ -269,8 +269,7 @@ public final class ControllerChannel implements AutoCloseable {
         return;
       }
       backingOff.add(this);
-      lane.schedule(backoffMs, this::resume);
-      backoffMs = Math.min(2 * backoffMs, MAX_RETRY_MS);
+      lane.schedule(BACKOFF.delayMs(++failures), this::resume);
     }
 
     void resume() {

@@ -3,6 +3,7 @@ package io.castellan.server.kafka.raft.core;
 import static io.castellan.server.kafka.raft.core.LeaderAndEpoch.NONE;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.raft.core.RaftResponse.Flag;
 import java.util.HashSet;
 import java.util.List;
@@ -182,7 +183,7 @@ final class Elector {
       // The backoff is random, so that candidates that split the vote do not meet again (Raft
       // §5.2).
       long backoffMs =
-          Math.min(config.electionBackoffMaxMs(), (long) STAGGER_MS << Math.min(lostBallots++, 20));
+          new RetryBackoff(STAGGER_MS, config.electionBackoffMaxMs()).delayMs(++lostBallots);
       deadlineMs = node.nowMs + backoffMs / 2 + random.nextLong(backoffMs + 1);
     }
   }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.share.partition;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.RetryBackoff;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -15,8 +16,7 @@ final class SharePartitionStateWriteQueue {
   /** How long a failed state write is retried. Share consumers time out after 30 seconds. */
   private static final int WRITE_TIMEOUT_MS = 15_000;
 
-  private static final int INITIAL_BACKOFF_MS = 100;
-  private static final int MAX_BACKOFF_MS = 2_000;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(100, 2_000);
 
   private final SharePartitionKey key;
   private final int stateEpoch;
@@ -133,7 +133,7 @@ final class SharePartitionStateWriteQueue {
     }
     awaitingResponse = false;
     if (isRetriable(error) && nowMs < deadlineMs) {
-      retryAtMs = nowMs + Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(failures++, 8));
+      retryAtMs = nowMs + BACKOFF.delayMs(++failures);
       return false;
     }
     sent = null;

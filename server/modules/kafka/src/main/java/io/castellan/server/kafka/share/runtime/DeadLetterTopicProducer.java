@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.share.runtime;
 
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.share.partition.DeadLetterOffsetRange;
@@ -25,7 +26,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class DeadLetterTopicProducer implements DeadLetterWriter {
   private static final Logger log = LoggerFactory.getLogger(DeadLetterTopicProducer.class);
-  private static final int INITIAL_BACKOFF_MS = 200;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(400, 15_000);
   private static final int MAX_ATTEMPTS = 7;
 
   /**
@@ -189,7 +190,7 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
     private void retry(String reason) {
       configLoaded = false;
       if (++attempts < MAX_ATTEMPTS) {
-        long backoffMs = (long) INITIAL_BACKOFF_MS << attempts;
+        long backoffMs = BACKOFF.delayMs(attempts);
         timer.execute(() -> timer.schedule(backoffMs, () -> run(WriteTask::writeNext)));
       } else {
         log.error(

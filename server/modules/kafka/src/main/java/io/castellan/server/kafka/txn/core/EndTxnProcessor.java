@@ -2,6 +2,7 @@ package io.castellan.server.kafka.txn.core;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.coordinator.CoordinatorResult;
 import java.util.Map;
@@ -15,14 +16,11 @@ import java.util.function.Consumer;
  */
 final class EndTxnProcessor {
   /**
-   * The initial backoff before retrying a failed write of transaction markers or of a
-   * CompleteCommit or CompleteAbort record. It is short, so that the retry follows soon after a
-   * leader change. The backoff grows with each failure, to cover longer outages such as a broker
-   * restart.
+   * The backoff before retrying a failed write of transaction markers or of a CompleteCommit or
+   * CompleteAbort record. It is short, so that the retry follows soon after a leader change. The
+   * backoff grows with each failure, to cover longer outages such as a broker restart.
    */
-  private static final int INITIAL_BACKOFF_MS = 50;
-
-  private static final int MAX_BACKOFF_MS = 5_000;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(50, 5_000);
 
   private final TxnMarkerWriter markerWriter;
   private int coordinatorEpoch;
@@ -231,9 +229,7 @@ final class EndTxnProcessor {
 
   private void scheduleRetry(TxnCacheEntry entry, long nowMs) {
     if (entry.retryAtMs == Long.MAX_VALUE) {
-      int backoffMs =
-          Math.min(MAX_BACKOFF_MS, INITIAL_BACKOFF_MS << Math.min(entry.failures++, 10));
-      entry.retryAtMs = nowMs + backoffMs;
+      entry.retryAtMs = nowMs + BACKOFF.delayMs(++entry.failures);
       wakeAtMs = Math.min(wakeAtMs, entry.retryAtMs);
     }
   }

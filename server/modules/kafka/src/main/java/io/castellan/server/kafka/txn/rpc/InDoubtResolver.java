@@ -2,6 +2,7 @@ package io.castellan.server.kafka.txn.rpc;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.coordinator.CoordinatorLoader;
 import io.castellan.server.kafka.coordinator.ReplayListener;
 import io.castellan.server.kafka.log.TxnMarkerSearch;
@@ -36,8 +37,10 @@ import org.slf4j.LoggerFactory;
 public final class InDoubtResolver implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(InDoubtResolver.class);
 
-  private static final int MIN_BACKOFF_MS = 20;
-  private static final int MAX_BACKOFF_MS = 5_000;
+  private static final RetryBackoff BACKOFF = new RetryBackoff(20, 5_000);
+
+  /** About five seconds of them, which is longer than a leader election. */
+  private static final int FAILURES_TO_WARN = 8;
 
   /** How far the clocks of two brokers are assumed to differ. */
   private static final int CLOCK_SKEW_MS = 100;
@@ -59,7 +62,7 @@ public final class InDoubtResolver implements AutoCloseable {
   private final BitSet searched = new BitSet();
 
   private boolean scheduled;
-  private int backoffMs = MIN_BACKOFF_MS;
+  private int failures;
   private volatile boolean closed;
 
   public InDoubtResolver(
@@ -100,7 +103,7 @@ public final class InDoubtResolver implements AutoCloseable {
   private void schedule() {
     if (!scheduled && !closed) {
       scheduled = true;
-      lane.schedule(backoffMs, this::run);
+      lane.schedule(BACKOFF.delayMs(failures + 1), this::run);
     }
   }
 
@@ -109,17 +112,17 @@ public final class InDoubtResolver implements AutoCloseable {
     pending.keySet().removeIf(transaction -> transaction.partition().partition().log().isClosed());
     ErrorCode error = searchAll();
     if (pending.isEmpty()) {
-      backoffMs = MIN_BACKOFF_MS;
+      failures = 0;
       return;
     }
-    if (backoffMs < MAX_BACKOFF_MS && 2 * backoffMs >= MAX_BACKOFF_MS) {
+    if (++failures == FAILURES_TO_WARN) {
       log.warn(
           "Cannot read {} to recover open transactions, will retry; their producers must wait transactions={} error={}",
           TransactionStateTopic.NAME,
           pending.size(),
           error);
     }
-    backoffMs = Math.min(2 * backoffMs, MAX_BACKOFF_MS);
+
     schedule();
   }
 
@@ -260,7 +263,7 @@ public final class InDoubtResolver implements AutoCloseable {
               || !transaction.partition().role().isLeader()) {
             transaction.release();
           } else if (!closed) {
-            lane.execute(() -> lane.schedule(MAX_BACKOFF_MS, () -> write(transaction, outcome)));
+            lane.execute(() -> lane.schedule(BACKOFF.maxMs(), () -> write(transaction, outcome)));
           }
         });
   }
