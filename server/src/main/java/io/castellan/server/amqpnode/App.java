@@ -1,7 +1,6 @@
 package io.castellan.server.amqpnode;
 
 import io.castellan.server.amqp.AmqpServer;
-import io.castellan.server.amqp.broker.Broker;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.definition.Definition.Member;
@@ -9,6 +8,7 @@ import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.management.Management;
 import io.castellan.server.console.ManagementConsole;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
@@ -83,7 +83,7 @@ final class App {
     try {
       CompletableFuture.anyOf(CompletableFuture.allOf(moves), stopped).get();
     } catch (ExecutionException e) {
-      Throwable cause = Broker.cause(e);
+      Throwable cause = Failures.cause(e);
       throw new CommandRefusedException(
           "failed",
           cause instanceof TimeoutException

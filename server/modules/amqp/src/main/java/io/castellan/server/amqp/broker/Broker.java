@@ -25,6 +25,7 @@ import io.castellan.server.amqp.shard.Shards;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logs.LogCluster;
@@ -36,7 +37,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
@@ -198,7 +198,7 @@ public final class Broker implements ShardHost, AutoCloseable {
       } catch (ExecutionException e) {
         log.warn(
             "Waiting for the other AMQP nodes. Start a majority of them reason={}",
-            cause(e).getMessage());
+            Failures.cause(e).getMessage());
       }
     }
     membership.onJoined();
@@ -354,13 +354,6 @@ public final class Broker implements ShardHost, AutoCloseable {
   public <T> CompletableFuture<T> call(Function<Worker, CompletableFuture<T>> action) {
     Worker worker = workerList.get(ThreadLocalRandom.current().nextInt(workerList.size()));
     return completedFuture(worker).thenComposeAsync(action, worker.loop());
-  }
-
-  /** Returns the exception behind a future's failure. */
-  public static Throwable cause(Throwable failure) {
-    boolean wrapped =
-        failure instanceof CompletionException || failure instanceof ExecutionException;
-    return wrapped && failure.getCause() != null ? cause(failure.getCause()) : failure;
   }
 
   /** Deletes a queue's definition, however long the cluster takes to accept that. */

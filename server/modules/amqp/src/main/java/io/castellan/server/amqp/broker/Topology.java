@@ -21,6 +21,7 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.queue.QueueStats;
+import io.castellan.server.lane.Failures;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.concurrent.CompletableFuture;
@@ -344,7 +345,7 @@ public final class Topology {
   }
 
   private static boolean isNotFound(Throwable failure) {
-    return Broker.cause(failure) instanceof AmqpException refusal
+    return Failures.cause(failure) instanceof AmqpException refusal
         && refusal.code() == ReplyCode.NOT_FOUND;
   }
 

@@ -16,9 +16,9 @@ import io.castellan.amqp.protocol.QueueMethod;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.TxMethod;
 import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
+import io.castellan.server.lane.Failures;
 import io.netty.channel.EventLoop;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -197,7 +197,7 @@ final class AmqpChannel {
     if (failure == null) {
       guarded(() -> action.accept(result));
     } else {
-      fail(Broker.cause(failure));
+      fail(Failures.cause(failure));
     }
     if (!backlog.isEmpty()) {
       // In a task of its own, because this may be deep inside a session's response.

@@ -9,6 +9,7 @@ import io.castellan.server.amqp.broker.Broker;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
+import io.castellan.server.lane.Failures;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -300,7 +301,7 @@ final class FrameOutput {
           if (failure == null) {
             onResult.accept(result);
           } else {
-            onFailure.accept(Broker.cause(failure));
+            onFailure.accept(Failures.cause(failure));
           }
         },
         socket.eventLoop());

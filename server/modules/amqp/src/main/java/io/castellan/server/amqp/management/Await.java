@@ -1,7 +1,7 @@
 package io.castellan.server.amqp.management;
 
 import io.castellan.amqp.protocol.AmqpException;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.lane.Failures;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +27,7 @@ final class Await {
       Thread.currentThread().interrupt();
       throw ApiException.unavailable("The node is stopping");
     } catch (ExecutionException e) {
-      Throwable cause = Broker.cause(e);
+      Throwable cause = Failures.cause(e);
       throw cause instanceof RuntimeException unchecked
           ? unchecked
           : ApiException.unavailable(cause.toString());

@@ -5,6 +5,7 @@ import io.castellan.server.amqp.broker.Worker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.logs.LogCluster;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -142,7 +143,7 @@ final class TopicKeeper {
                       "Cannot {} the topic of a stream; will try again topic={} reason={}",
                       what,
                       link.topic(),
-                      Broker.cause(failure).getMessage());
+                      Failures.cause(failure).getMessage());
                 }
               },
               worker.loop());

@@ -15,6 +15,7 @@ import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.logs.LogCluster;
 import java.io.IOException;
 import java.util.HexFormat;
@@ -106,7 +107,7 @@ final class TopicLinks {
         .run()
         .exceptionallyCompose(
             failure -> {
-              Throwable cause = Broker.cause(failure);
+              Throwable cause = Failures.cause(failure);
               CompletableFuture<Void> refusal =
                   failedFuture(
                       cause instanceof AmqpException

@@ -12,6 +12,7 @@ import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.From;
+import io.castellan.server.lane.Failures;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.Placement;
 import io.castellan.server.storage.NativeLibraryException;
@@ -255,7 +256,7 @@ final class TopicReader implements AutoCloseable {
 
   private static boolean isTooLarge(@Nullable Throwable failure) {
     return failure != null
-        && Broker.cause(failure) instanceof BrokerException refusal
+        && Failures.cause(failure) instanceof BrokerException refusal
         && refusal.kind() == BrokerException.Kind.RESPONSE_TOO_LARGE;
   }
 
