@@ -1,6 +1,5 @@
 package io.castellan.server.lane;
 
-import java.util.Objects;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 
@@ -12,7 +11,7 @@ public final class Failures {
   public static Throwable cause(Throwable failure) {
     boolean wrapped =
         failure instanceof CompletionException || failure instanceof ExecutionException;
-    return wrapped ? Objects.requireNonNullElse(failure.getCause(), failure) : failure;
+    return wrapped && failure.getCause() != null ? cause(failure.getCause()) : failure;
   }
 
   public static String message(Throwable failure) {

@@ -10,10 +10,12 @@ import io.castellan.kafka.protocol.message.StopReplica;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.PasswordSaslClientLogin;
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.config.HostPort;
 import io.castellan.server.kafkaclient.BrokerClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.BrokerException;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
+import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.net.NettyTransport;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
@@ -21,10 +23,12 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import javax.security.sasl.SaslException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,6 +68,75 @@ class InterBrokerClientTest {
       assertEquals((short) 11, await(first));
       assertEquals((short) 77, await(second));
     }
+  }
+
+  @Test
+  void negotiatesOncePerConnectionAndKeepsTheOrderOfCalls() throws Exception {
+    CompletableFuture<Short> first = callStopReplica();
+    CompletableFuture<Short> second = callStopReplica();
+    CompletableFuture<Short> lost;
+    try (Socket socket = peer.accept()) {
+      offerStopReplica(socket, 3);
+      respond(socket, readRequest(socket), 11);
+      respond(socket, readRequest(socket), 77);
+      assertEquals((short) 11, await(first));
+      assertEquals((short) 77, await(second));
+      lost = callStopReplica();
+      readRequest(socket);
+    }
+    assertTrue(failureReason(lost).contains("closed the connection"));
+
+    CompletableFuture<Short> afterDowngrade = callStopReplica();
+    try (Socket socket = peer.accept()) {
+      offerStopReplica(socket, 2);
+      assertTrue(failureReason(afterDowngrade).contains("does not support"));
+    }
+  }
+
+  @Test
+  void locatesTheBrokerAtEachAttempt() throws Exception {
+    AtomicInteger attempts = new AtomicInteger();
+    BrokerClient.Locator locator =
+        () -> {
+          if (attempts.incrementAndGet() == 1) {
+            throw new IOException("not registered");
+          }
+          return new HostPort("127.0.0.1", peer.getLocalPort());
+        };
+    client =
+        new BrokerClient(
+            transport.eventLoops().next(),
+            transport,
+            Codecs.interpreted(),
+            locator,
+            new BrokerClientConfig("test", 2_000, TIMEOUT_MS, 1 << 20));
+    assertEquals("not registered", failureReason(callStopReplica()));
+    CompletableFuture<Short> next = callStopReplica();
+    try (Socket socket = peer.accept()) {
+      offerStopReplica(socket, 3);
+      respond(socket, readRequest(socket), 11);
+      assertEquals((short) 11, await(next));
+    }
+  }
+
+  private CompletableFuture<Short> callStopReplica() {
+    var request = new StopReplica.Request(1, false, 1, -1, false, List.of(), List.of(), List.of());
+    return client.send(
+        KafkaCall.of(request, StopReplica.Response.class)
+            .since(3)
+            .map(StopReplica.Response::errorCode));
+  }
+
+  /** Responds to ApiVersions with that one API. */
+  private static void offerStopReplica(Socket socket, int maxVersion) throws IOException {
+    ByteBuffer frame =
+        ByteBuffer.allocate(20)
+            .putInt(16)
+            .putInt(readRequest(socket, ApiKey.API_VERSIONS))
+            .putShort((short) 0)
+            .putInt(1);
+    frame.putShort(ApiKey.STOP_REPLICA.id()).putShort((short) 0).putShort((short) maxVersion);
+    socket.getOutputStream().write(frame.array());
   }
 
   @Test
