@@ -9,9 +9,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.kafka.protocol.Bytes;
+import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.kafka.protocol.message.LeaveGroup;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.SchemaRegistryConfig;
@@ -19,12 +22,16 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.schemas.registry.core.RegistryJson;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
 import java.net.http.HttpClient;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
@@ -146,6 +153,40 @@ class RegistryNodeTest {
       assertTrue(StateBudget.PROCESS.used(StateKind.SCHEMAS) > usedBefore + doc.length());
     }
     assertEquals(usedBefore, StateBudget.PROCESS.used(StateKind.SCHEMAS));
+  }
+
+  @Test
+  void onlyAMarkedBatchIsAppendedConditionally() throws Exception {
+    try (Node node = start();
+        KafkaSender plain = cluster(node).client(cluster(node).brokerId(), "any");
+        KafkaSender legacy =
+            cluster(node).client(cluster(node).brokerId(), ConditionalAppend.LEGACY_CLIENT_ID)) {
+      produce(KEY, VALUE);
+      assertEquals("NONE 1", append(legacy, batch(0)));
+      assertEquals("INVALID_RECORD -1", append(plain, batch(2)));
+      assertEquals("OFFSET_OUT_OF_RANGE -1", append(plain, ConditionalAppend.at(0, batch(0))));
+      assertEquals("OFFSET_OUT_OF_RANGE -1", append(plain, ConditionalAppend.at(3, batch(0))));
+      assertEquals("NONE 2", append(plain, ConditionalAppend.at(2, batch(0))));
+      assertEquals("OFFSET_OUT_OF_RANGE -1", append(legacy, batch(2)));
+      assertEquals("NONE 3", append(legacy, batch(3)));
+
+      var stored = plain.send(TopicCalls.fetch(new TopicCalls.From("_schemas", 0, 2, 1))).get();
+      assertEquals(0, new RecordBatch().wrap(stored.batches(), 0).partitionLeaderEpoch());
+    }
+  }
+
+  private static ByteBuf batch(long baseOffset) {
+    ByteBuf batch = Unpooled.buffer();
+    new RecordBatchBuilder(batch)
+        .baseOffset(baseOffset)
+        .append(System.currentTimeMillis(), KEY.getBytes(UTF_8), VALUE.getBytes(UTF_8))
+        .finish();
+    return batch;
+  }
+
+  private static String append(KafkaSender broker, ByteBuf batch) throws Exception {
+    var result = broker.send(TopicCalls.produce("_schemas", 0, batch, 10_000)).get();
+    return ErrorCode.forCode(result.errorCode()) + " " + result.baseOffset();
   }
 
   @Test

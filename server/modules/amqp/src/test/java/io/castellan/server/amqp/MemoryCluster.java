@@ -373,11 +373,6 @@ public final class MemoryCluster implements AutoCloseable {
     }
 
     @Override
-    public KafkaSender conditionalClient(int brokerId) {
-      throw needsKafka();
-    }
-
-    @Override
     public CompletableFuture<Channel> connectPeer(int brokerId, Consumer<Channel> initializer) {
       MemoryBroker peer = brokers.get(brokerId);
       Channel target = peer == null ? null : peer.listener;

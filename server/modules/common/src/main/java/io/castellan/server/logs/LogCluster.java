@@ -24,9 +24,6 @@ public interface LogCluster {
   /** The largest batch of a {@link RecordLog}: a message of 512 MiB and what surrounds it. */
   int MAX_BATCH_BYTES = 520 << 20;
 
-  /** The client id of a {@link #conditionalClient}. */
-  String CONDITIONAL_CLIENT_ID = "castellan-schema-registry";
-
   /** Returns whether a topic belongs to the AMQP server, so that Kafka's clients cannot use it. */
   static boolean isPrivate(String topic) {
     return topic.startsWith(PRIVATE_PREFIX) && PRIVATE_TOPICS.contains(topic);
@@ -152,13 +149,6 @@ public interface LogCluster {
 
   /** Returns a new client with a client id of its own, for quotas and request logs. */
   KafkaSender client(int brokerId, String clientId);
-
-  /**
-   * Like {@link #client(int)}, but a batch that it produces is appended only if its base offset is
-   * the log's end offset. Otherwise the error is OFFSET_OUT_OF_RANGE. Apache Kafka and older
-   * versions refuse every base offset but 0 with INVALID_RECORD.
-   */
-  KafkaSender conditionalClient(int brokerId);
 
   /**
    * Opens a byte stream to the server beside another broker, over the inter-broker listener and

@@ -323,11 +323,6 @@ public final class BrokerLogCluster implements LogCluster {
   }
 
   @Override
-  public KafkaSender conditionalClient(int brokerId) {
-    return client(brokerId, CONDITIONAL_CLIENT_ID);
-  }
-
-  @Override
   public KafkaSender client(int brokerId, String clientId) {
     return client(brokerId, clientId, listener, network.transport());
   }

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
 import io.castellan.server.kafka.txn.core.TxnProducer;
-import io.castellan.server.logs.LogCluster;
+import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -123,7 +123,7 @@ public final class TxnVerifyingBatchAppender {
       Consumer<LogAppendResult> callback) {
     return new PartitionAppendRequest(
         records,
-        isConditional(options.context) ? AppendOrigin.RECORD_LOG : AppendOrigin.CLIENT,
+        isConditional(records, options.context) ? AppendOrigin.RECORD_LOG : AppendOrigin.CLIENT,
         options.acks,
         options.timeoutMs,
         -1,
@@ -132,9 +132,9 @@ public final class TxnVerifyingBatchAppender {
         callback);
   }
 
-  /** See {@link LogCluster#conditionalClient}. It skips some checks, so only a broker may ask. */
-  private static boolean isConditional(RequestContext context) {
-    return LogCluster.CONDITIONAL_CLIENT_ID.equals(context.clientId())
+  /** A conditional append skips some checks, so only a broker may ask for it. */
+  private static boolean isConditional(ByteBuf records, RequestContext context) {
+    return ConditionalAppend.isRequested(records, context.clientId())
         && context.authorizeClusterWithoutLogging(KafkaAclOperation.CLUSTER_ACTION);
   }
 

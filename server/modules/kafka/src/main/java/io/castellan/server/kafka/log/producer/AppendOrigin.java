@@ -21,8 +21,8 @@ public enum AppendOrigin {
   RECOVERY,
 
   /**
-   * The append comes from another server in the process. Its batch must start at the log end
-   * offset, and may be larger than a segment.
+   * The append comes from another server in the process, or is a {@code ConditionalAppend}. Its
+   * batch must start at the log end offset, and may be larger than a segment.
    */
   RECORD_LOG,
   /**

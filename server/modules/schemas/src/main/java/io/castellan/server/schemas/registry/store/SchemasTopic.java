@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
 import io.castellan.server.kafkaclient.BrokerPool;
+import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.kafkaclient.TopicCalls;
@@ -182,11 +183,11 @@ final class SchemasTopic implements AutoCloseable {
    * @throws RegistryException if another attempt would be refused too
    */
   void append(long offset, List<RegistryChange.Entry> records, byte[] writeId) throws IOException {
-    ByteBuf batch = encode(offset, records, writeId, Compression.NONE);
+    ByteBuf batch = encode(records, writeId, Compression.NONE);
     if (batch.readableBytes() > MAX_PLAIN_BYTES) {
-      batch = encode(offset, records, writeId, Compression.GZIP);
+      batch = encode(records, writeId, Compression.GZIP);
     }
-    var call = TopicCalls.produce(name, 0, batch, TIMEOUT_MS);
+    var call = TopicCalls.produce(name, 0, ConditionalAppend.at(offset, batch), TIMEOUT_MS);
     int leader = leader();
     var response = send(writes, leader, call, TIMEOUT_MS);
     switch (ErrorCode.forCode(response.errorCode())) {
@@ -205,10 +206,9 @@ final class SchemasTopic implements AutoCloseable {
   }
 
   private static ByteBuf encode(
-      long offset, List<RegistryChange.Entry> records, byte[] writeId, Compression compression) {
+      List<RegistryChange.Entry> records, byte[] writeId, Compression compression) {
     ByteBuf batch = Unpooled.buffer();
-    RecordBatchBuilder builder =
-        new RecordBatchBuilder(batch).compression(compression).baseOffset(offset);
+    RecordBatchBuilder builder = new RecordBatchBuilder(batch).compression(compression);
     List<RecordHeader> headers = List.of(new RecordHeader(WRITER_HEADER, writeId));
     long nowMs = Clock.SYSTEM.wallClockMs();
     records.forEach(record -> builder.append(nowMs, record.key(), record.value(), headers));
@@ -265,7 +265,7 @@ final class SchemasTopic implements AutoCloseable {
 
   private KafkaSender connect(int brokerId) {
     try {
-      return cluster().conditionalClient(brokerId);
+      return cluster().client(brokerId, ConditionalAppend.LEGACY_CLIENT_ID);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

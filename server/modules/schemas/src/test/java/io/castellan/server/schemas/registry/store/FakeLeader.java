@@ -11,6 +11,7 @@ import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.kafka.protocol.schema.RecordsPayload;
+import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.logs.LogCluster;
@@ -50,7 +51,7 @@ final class FakeLeader implements KafkaSender {
                   case "liveBrokers" -> Set.of(1);
                   case "topicId" -> arguments[0].equals("_schemas") ? "id" : "";
                   case "directories" -> directories;
-                  case "conditionalClient" -> this;
+                  case "client" -> this;
                   case "partitions" ->
                       arguments[0].equals("_schemas")
                           ? List.of(new LogCluster.Placement(1, epoch, List.of(1), List.of(1)))
@@ -169,8 +170,9 @@ final class FakeLeader implements KafkaSender {
     Runnable hook = beforeAppend;
     beforeAppend = () -> {};
     hook.run();
-    if (header(batch).baseOffset() != (isApache ? 0 : end(epoch))) {
-      return isApache ? ErrorCode.INVALID_RECORD : ErrorCode.OFFSET_OUT_OF_RANGE;
+    boolean conditional = !isApache && ConditionalAppend.isRequested(batch, null);
+    if (header(batch).baseOffset() != (conditional ? end(epoch) : 0)) {
+      return conditional ? ErrorCode.OFFSET_OUT_OF_RANGE : ErrorCode.INVALID_RECORD;
     }
     // The leader epoch follows the base offset and the length.
     batches.add(batch.setInt(Long.BYTES + Integer.BYTES, epoch));
