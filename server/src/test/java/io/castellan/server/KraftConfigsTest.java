@@ -12,26 +12,37 @@ import io.castellan.server.config.KeyEffect;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.kraft.image.EntityConfigs;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.admin.ScramCredentialInfo;
+import org.apache.kafka.clients.admin.ScramMechanism;
+import org.apache.kafka.clients.admin.UserScramCredentialUpsertion;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.RecordBatchTooLargeException;
+import org.apache.kafka.common.quota.ClientQuotaAlteration;
+import org.apache.kafka.common.quota.ClientQuotaEntity;
+import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
@@ -211,6 +222,81 @@ final class KraftConfigsTest {
     assertTrue(Objects.requireNonNull(config.broker()).shareGroups().served());
   }
 
+  /** The expected results are those of Apache Kafka 4.4. */
+  @Test
+  void namesAreTakenLiterally() throws Exception {
+    List<String> names =
+        List.of(
+            "<default>",
+            "%3Cdefault%3E",
+            "a/b",
+            "a%2Fb",
+            "a/clients/a",
+            "a",
+            "%",
+            "a b",
+            "a+b",
+            "*",
+            "..",
+            "é");
+    Map<ClientQuotaEntity, Map<String, Double>> quotas = new HashMap<>();
+    List<Map<String, String>> entities = new ArrayList<>();
+    for (String type : List.of("user", "client-id")) {
+      assertInstanceOf(
+          InvalidRequestException.class,
+          assertThrows(ExecutionException.class, () -> setQuota(Map.of(type, ""), 1e9)).getCause());
+      entities.add(Collections.singletonMap(type, null));
+      names.forEach(name -> entities.add(Map.of(type, name)));
+    }
+    names.forEach(name -> entities.add(Map.of("user", name, "client-id", name)));
+    for (Map<String, String> entity : entities) {
+      double rate = 1e9 + quotas.size();
+      setQuota(entity, rate);
+      quotas.put(new ClientQuotaEntity(entity), Map.of("producer_byte_rate", rate));
+    }
+    var keys =
+        Map.of(
+            ConfigResource.Type.GROUP,
+            "consumer.session.timeout.ms",
+            ConfigResource.Type.CLIENT_METRICS,
+            "interval.ms");
+    Map<ConfigResource, String> values = new HashMap<>();
+    for (String name : names) {
+      for (var type : keys.keySet()) {
+        String value = Integer.toString(50_000 + values.size());
+        set(new ConfigResource(type, name), Map.of(keys.get(type), value));
+        values.put(new ConfigResource(type, name), value);
+      }
+      var info = new ScramCredentialInfo(ScramMechanism.SCRAM_SHA_256, 4096);
+      admin
+          .alterUserScramCredentials(
+              List.of(new UserScramCredentialUpsertion(name, info, "secret")))
+          .all()
+          .get();
+    }
+    cluster.stop(1);
+    cluster.start(1);
+
+    await(
+        "the users",
+        () -> Set.copyOf(names).equals(admin.describeUserScramCredentials().all().get().keySet()));
+    assertEquals(quotas, admin.describeClientQuotas(ClientQuotaFilter.all()).entities().get());
+    for (ConfigResource resource : values.keySet()) {
+      assertEquals(
+          values.get(resource),
+          described(resource, Objects.requireNonNull(keys.get(resource.type()))));
+    }
+  }
+
+  private void setQuota(Map<String, String> entity, double rate) throws Exception {
+    var op = new ClientQuotaAlteration.Op("producer_byte_rate", rate);
+    admin
+        .alterClientQuotas(
+            List.of(new ClientQuotaAlteration(new ClientQuotaEntity(entity), List.of(op))))
+        .all()
+        .get();
+  }
+
   private Map<String, String> completeListeners() {
     return Map.of(
         "listeners", listeners + controller, PROTOCOLS, WITH_OUTSIDE + ",CONTROLLER:PLAINTEXT");
@@ -283,13 +369,13 @@ final class KraftConfigsTest {
                     record.offset(), record.offset(), List.of(Utils.toArray(record.value()))));
       }
     }
-    return replay.image().cluster().config(path);
+    return replay.image().cluster().config(ConfigPaths.parse(path));
   }
 
   private void append(String path, Map<String, String> config) throws Exception {
     var last = log().lastBatch().orElseThrow();
     SimpleRecord[] records =
-        EntityConfigs.records(path, Map.of(), config).stream()
+        EntityConfigs.records(ConfigPaths.parse(path), Map.of(), config).stream()
             .map(record -> new SimpleRecord(MetadataVersion.LATEST.versioned(record).encode()))
             .toArray(SimpleRecord[]::new);
     MemoryRecords batch =

@@ -22,6 +22,7 @@ import io.castellan.server.config.dynamic.StoredBrokerConfig;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -281,7 +282,7 @@ class ValidatorParityTest {
     for (Map<String, String> values : samples(type, table, apache.definitions(type)::containsKey)) {
       String refusal = validate(resource(type, "1"), values);
       Map<String, String> stored =
-          refusal == null ? StoredConfigs.stored(path, values, kraft) : values;
+          refusal == null ? StoredConfigs.stored(ConfigPaths.parse(path), values, kraft) : values;
       compare(type + " " + stored, refusal, apache.ofEntity(type, stored));
     }
   }

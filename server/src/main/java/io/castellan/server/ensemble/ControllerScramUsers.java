@@ -3,8 +3,8 @@ package io.castellan.server.ensemble;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.InitialScramUsers;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.zk.tree.ImmutableDataTree;
@@ -82,8 +82,7 @@ public final class ControllerScramUsers {
     if (current.find(ClusterIdZnode.PATH) == null) {
       return initial.getOrDefault(user, Map.of());
     }
-    String path =
-        EntityConfigZnode.USERS + "/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user);
+    String path = EntityConfigZnode.path(ConfigEntity.user(user));
     Znode znode = current.find(path);
     return znode == null ? Map.of() : EntityConfigZnode.decode(path, znode.data());
   }

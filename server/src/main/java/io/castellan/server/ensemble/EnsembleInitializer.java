@@ -1,10 +1,10 @@
 package io.castellan.server.ensemble;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.UuidGenerator;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.zkclient.ZkClient;
@@ -123,9 +123,7 @@ final class EnsembleInitializer implements AutoCloseable {
             (user, credentials) ->
                 znodes.add(
                     znode(
-                        EntityConfigZnode.USERS
-                            + "/"
-                            + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user),
+                        EntityConfigZnode.path(ConfigEntity.user(user)),
                         EntityConfigZnode.encode(credentials))));
     ZkOperationResult<Multi.Response> result = call(done -> zk.multi(znodes, done));
     if (!result.isOk() && result.error() != KeeperError.NODE_EXISTS) {

@@ -4,7 +4,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.config.kraft.KraftDataDirectoryContents;
 import io.castellan.server.config.kraft.KraftMetaProperties;
 import io.castellan.server.kafka.format.DirectoryFormatter;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.storage.CheckpointFile;
 import io.castellan.server.storage.DurableFileOps;
 import io.castellan.server.storage.StorageException;
@@ -105,12 +105,7 @@ public final class EnsembleStorage {
         (user, credentials) ->
             credentials.forEach(
                 (mechanism, credential) ->
-                    text.append(
-                            String.join(
-                                " ",
-                                ConfigEntityNameSanitizer.sanitize(user),
-                                mechanism,
-                                credential))
+                    text.append(String.join(" ", ConfigPaths.sanitize(user), mechanism, credential))
                         .append('\n')));
     createEnsembleDir(directories);
     new CheckpointFile(scramFile(directories)).write(text.toString());
@@ -130,7 +125,7 @@ public final class EnsembleStorage {
             "a line is malformed. Restore the file. If the node has never run, you can move its directories away and format new ones");
       }
       users
-          .computeIfAbsent(ConfigEntityNameSanitizer.desanitize(fields[0]), user -> new TreeMap<>())
+          .computeIfAbsent(ConfigPaths.desanitize(fields[0]), user -> new TreeMap<>())
           .put(fields[1], fields[2]);
     }
     return users;

@@ -3,6 +3,7 @@ package io.castellan.server.migrate;
 import static io.castellan.server.kafka.metadata.PartitionImage.NO_LEADER;
 
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
 import io.castellan.server.config.dynamic.StoredBrokerConfig;
@@ -16,6 +17,7 @@ import io.castellan.server.kafka.metadata.TopicAssignment;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.ResourcePattern;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
@@ -126,15 +128,17 @@ final class ZnodeChanges {
   private void addConfigs() {
     Map<String, Map<String, String>> stored = cluster.entityConfigs();
     Set<String> paths = new TreeSet<>(stored.keySet());
-    image.cluster().configPaths().forEach(paths::add);
+    image.cluster().configEntities().map(ConfigPaths::of).forEach(paths::add);
     image.cluster().topics().keySet().forEach(topic -> paths.add("topics/" + topic));
     for (String path : paths) {
+      ConfigEntity entity = ConfigPaths.parse(path);
+      // A znode whose name is encoded in another way is emptied, so that an entity has one config.
+      Map<String, String> latest =
+          path.equals(ConfigPaths.of(entity)) ? image.cluster().config(entity) : Map.of();
       Map<String, String> config =
-          new TreeMap<>(
-              StoredConfigs.stored(
-                  path, StoredConfigs.requested(image.cluster().config(path)), false));
+          new TreeMap<>(StoredConfigs.stored(entity, StoredConfigs.requested(latest), false));
       Map<String, String> before = stored.getOrDefault(path, Map.of());
-      if (path.startsWith("brokers/")) {
+      if (entity.isBroker()) {
         toZooKeeperForm(config);
         encryptPasswords(path, config, before);
         // The conversion moved these to the file, and the revert takes them out of it again.
@@ -142,8 +146,7 @@ final class ZnodeChanges {
             .filter(before::containsKey)
             .forEach(key -> config.putIfAbsent(key, before.get(key)));
       }
-      if (path.startsWith("topics/")
-          && image.cluster().topic(path.substring("topics/".length())) == null) {
+      if (entity.isTopic() && image.cluster().topic(entity.name()) == null) {
         deletes.add(EntityConfigZnode.ROOT + "/" + path);
       } else if (!config.equals(stored.get(path))) {
         writes.put(EntityConfigZnode.ROOT + "/" + path, EntityConfigZnode.encode(config));
@@ -194,7 +197,8 @@ final class ZnodeChanges {
   void addOwnPasswords() {
     String path = EntityConfigZnode.ROOT + "/" + ownConfigPath;
     Map<String, String> stored = EntityConfigZnode.decode(path, cluster.data(path));
-    Map<String, String> passwords = new TreeMap<>(image.cluster().config(ownConfigPath));
+    Map<String, String> passwords =
+        new TreeMap<>(image.cluster().config(ConfigPaths.parse(ownConfigPath)));
     passwords.keySet().removeIf(key -> !cipher.isPassword(key));
     encryptPasswords(ownConfigPath, passwords, stored);
     if (!passwords.isEmpty()) {

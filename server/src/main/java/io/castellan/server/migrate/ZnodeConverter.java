@@ -11,7 +11,9 @@ import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.PartitionRecord;
 import io.castellan.kafka.protocol.metadata.ProducerIdsRecord;
 import io.castellan.kafka.protocol.metadata.TopicRecord;
+import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.Settings;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.config.kraft.QuorumVoter;
@@ -24,6 +26,8 @@ import io.castellan.server.kafka.metadata.ClusterFeatures;
 import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.metadata.TopicAssignment;
+import io.castellan.server.kafka.security.runtime.LegacyScramCredentials;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.DelegationTokenZnode;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
@@ -233,7 +237,7 @@ final class ZnodeConverter {
               if (path.startsWith("brokers/")) {
                 addConfig(path, brokerConfig(name, stored));
               } else if (!path.startsWith("topics/") || topics.contains(name)) {
-                addConfig(path, StoredConfigs.stored(path, stored, false));
+                addConfig(path, StoredConfigs.stored(ConfigPaths.parse(path), stored, false));
               }
             });
   }
@@ -241,9 +245,14 @@ final class ZnodeConverter {
   private void addConfig(String path, Map<String, String> config) {
     config.forEach(
         (key, value) -> {
+          ConfigEntity entity = ConfigPaths.parse(path);
+          if (entity.equals(ConfigEntity.user(ConfigEntity.DEFAULT))
+              && ScramHash.forMechanismName(key) != null) {
+            entity = ConfigEntity.user(LegacyScramCredentials.USER);
+          }
           try {
             records.addAll(
-                EntityConfigs.records(path, Map.of(), Map.of(key, usable(path, key, value))));
+                EntityConfigs.records(entity, Map.of(), Map.of(key, usable(path, key, value))));
           } catch (IllegalArgumentException e) {
             notes.accept(
                 "Not carried over: %s of %s, which is not a valid quota or credential"

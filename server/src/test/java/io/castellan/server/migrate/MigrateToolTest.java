@@ -43,6 +43,7 @@ import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.security.ResourceType;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.storage.DirectoryLock;
@@ -157,7 +158,7 @@ class MigrateToolTest {
             "ips/10.1.1.1", Map.of("connection_creation_rate", "5"),
             "groups/readers", Map.of("consumer.session.timeout.ms", "50000"),
             "client-metrics/all", Map.of("interval.ms", "1000")),
-        cluster.configPaths().collect(Collectors.toMap(path -> path, cluster::config)));
+        cluster.configEntities().collect(Collectors.toMap(ConfigPaths::of, cluster::config)));
     assertEquals(
         List.of(new KafkaAclEntry("User:eve", "*", KafkaAclOperation.READ, false)),
         List.copyOf(
@@ -277,12 +278,12 @@ class MigrateToolTest {
     List<MetadataRecord> records =
         new ArrayList<>(
             EntityConfigs.records(
-                "topics/old",
+                ConfigPaths.parse("topics/old"),
                 Map.of(),
                 Map.of("segment.bytes", "1048576", "internal.segment.bytes", "99")));
     records.addAll(
         EntityConfigs.records(
-            "brokers/2",
+            ConfigPaths.parse("brokers/2"),
             Map.of(),
             Map.of(
                 "listeners",
@@ -425,7 +426,8 @@ class MigrateToolTest {
     records.add(new ProducerIdsRecord(2, 0, 8000));
     records.add(new RemoveDelegationTokenRecord("acZleshkSeK4NkMvJwVIRA"));
     records.addAll(
-        EntityConfigs.records("ips/10.1.1.1", Map.of("connection_creation_rate", "5"), Map.of()));
+        EntityConfigs.records(
+            ConfigPaths.parse("ips/10.1.1.1"), Map.of("connection_creation_rate", "5"), Map.of()));
     ResourcePattern orders = new ResourcePattern(ResourceType.TOPIC, "orders", false);
     requireNonNull(converted.acls().byPattern().get(orders))
         .keySet()

@@ -26,11 +26,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BrokerConfigLayers {
   /**
-   * The name of the znode under {@code /config/brokers} that holds the cluster-wide default config.
-   */
-  public static final String DEFAULT_NAME = "<default>";
-
-  /**
    * Stand-ins for values that a config provider cannot supply. The static value, such as a week's
    * retention, could delete records that the real one keeps.
    */

@@ -41,13 +41,12 @@ public final class StoredConfigs {
   /**
    * Returns the form to store, which is the same config if Apache Kafka can load it.
    *
-   * @param path the entity, such as {@code topics/t}
    * @param kafka4 whether the form is for Apache Kafka 4 instead of 3.9
    */
   public static Map<String, String> stored(
-      String path, Map<String, String> config, boolean kafka4) {
+      ConfigEntity entity, Map<String, String> config, boolean kafka4) {
     Map<String, String> stored = new TreeMap<>(config);
-    if (path.startsWith("topics/")) {
+    if (entity.isTopic()) {
       stored.computeIfPresent(
           FORMAT_VERSION,
           (key, version) ->
@@ -63,10 +62,10 @@ public final class StoredConfigs {
         stored.putIfAbsent(
             INTERNAL_SEGMENT_BYTES, stored.put(SEGMENT_BYTES, Integer.toString(MIN_SEGMENT_BYTES)));
       }
-    } else if (path.startsWith("groups/")) {
+    } else if (entity.type() == ConfigEntity.Type.GROUP) {
       stored.computeIfPresent(
           "streams.rack.aware.assignment.tags", (key, tags) -> withoutBlanks(tags));
-    } else if (path.startsWith("client-metrics/")) {
+    } else if (entity.type() == ConfigEntity.Type.CLIENT_METRICS) {
       // The empty prefix selects all metrics, and the empty pattern only the empty text.
       stored.computeIfPresent(
           "metrics", (key, list) -> withoutBlanks(list).equals(list) ? list : "*");

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.store.TopicStore;
@@ -84,7 +85,7 @@ public record ValidatedNewTopic(
           topicConfig,
           BrokerConfigLayers.withoutInvalid(
                   config.settings(),
-                  image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
+                  image.config(ConfigEntity.ALL_BROKERS),
                   image.brokerConfig(Integer.toString(config.identity().brokerId())),
                   problem -> {})
               .effective());
@@ -92,7 +93,9 @@ public record ValidatedNewTopic(
     // A KRaft controller converts the segment size itself: Apache Kafka 3's would refuse the
     // result.
     return new ValidatedNewTopic(
-        spec.name, replicas, StoredConfigs.stored("topics/" + spec.name, topicConfig, false));
+        spec.name,
+        replicas,
+        StoredConfigs.stored(ConfigEntity.topic(spec.name), topicConfig, false));
   }
 
   /**

@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.broker;
 
 import io.castellan.server.config.ClientSettings;
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.quota.QuotaEntity;
 import io.castellan.server.lane.Clock;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -61,21 +61,22 @@ public final class ClientQuotaLoader {
     }
   }
 
-  private static Map<String, Map<String, String>> ipQuotaConfigs(ClusterImage image) {
-    Map<String, Map<String, String>> config = new HashMap<>(image.entityConfigs());
-    config.keySet().removeIf(path -> !path.startsWith(QuotaConfigPaths.IPS));
+  private static Map<ConfigEntity, Map<String, String>> ipQuotaConfigs(ClusterImage image) {
+    Map<ConfigEntity, Map<String, String>> config = new HashMap<>(image.entityConfigs());
+    config.keySet().removeIf(entity -> entity.type() != ConfigEntity.Type.IP);
     return config;
   }
 
   /** Returns all client quotas in the cluster image. */
   public static ClientQuotaSnapshot quotaSnapshot(ClusterImage image) {
-    Map<String, Map<String, String>> configs = new HashMap<>(image.entityConfigs());
-    image
-        .userConfigs()
-        .forEach(
-            (user, config) ->
-                configs.put(
-                    "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user), config));
-    return QuotaConfigPaths.parseQuotas(configs);
+    Map<QuotaEntity, Map<String, String>> configs = new HashMap<>();
+    image.userConfigs().forEach((user, config) -> configs.put(QuotaEntity.of(user, null), config));
+    for (var config : image.entityConfigs().entrySet()) {
+      QuotaEntity entity = QuotaEntity.from(config.getKey());
+      if (entity != null) {
+        configs.put(entity, config.getValue());
+      }
+    }
+    return ClientQuotaSnapshot.of(configs);
   }
 }

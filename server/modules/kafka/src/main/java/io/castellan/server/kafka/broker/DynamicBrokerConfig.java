@@ -3,6 +3,7 @@ package io.castellan.server.kafka.broker;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.store.ConfigStore;
@@ -59,10 +60,10 @@ final class DynamicBrokerConfig {
   CompletableFuture<Void> load(ConfigStore configStore) {
     CompletableFuture<Void> loaded = new CompletableFuture<>();
     configStore.read(
-        "brokers/" + BrokerConfigLayers.DEFAULT_NAME,
+        ConfigEntity.ALL_BROKERS,
         (defaultsError, clusterDefaults) ->
             configStore.read(
-                "brokers/" + brokerId,
+                ConfigEntity.broker(brokerId),
                 (error, perBroker) -> {
                   effective =
                       effectiveConfig(clusterDefaults.config(), perBroker.config(), problem -> {});
@@ -103,9 +104,9 @@ final class DynamicBrokerConfig {
       ClusterImage after,
       DynamicConnectionQuotas connectionQuotas,
       ReplicaStateChangeApplier partitions) {
-    Map<String, String> clusterDefaults = after.brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
+    Map<String, String> clusterDefaults = after.config(ConfigEntity.ALL_BROKERS);
     Map<String, String> perBroker = after.brokerConfig(brokerId);
-    if (clusterDefaults.equals(before.brokerConfig(BrokerConfigLayers.DEFAULT_NAME))
+    if (clusterDefaults.equals(before.config(ConfigEntity.ALL_BROKERS))
         && perBroker.equals(before.brokerConfig(brokerId))) {
       return;
     }

@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.config.InitialScramUsers;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.store.ConfigStore.VersionedConfig;
 import java.io.IOException;
@@ -52,9 +52,9 @@ final class InitialScramCredentials {
    */
   private static boolean tryStore(String user, String password, ConfigStore admin)
       throws Exception {
-    String path = "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user);
+    ConfigEntity entity = ConfigEntity.user(user);
     CompletableFuture<VersionedConfig> read = new CompletableFuture<>();
-    admin.read(path, (error, config) -> complete(read, config, user, error));
+    admin.read(entity, (error, config) -> complete(read, config, user, error));
     VersionedConfig current = await(read);
     List<AlterUserScramCredentials.Request.ScramCredentialUpsertion> updated = new ArrayList<>();
     for (ScramHash hash : ScramHash.values()) {
@@ -75,7 +75,7 @@ final class InitialScramCredentials {
     }
     CompletableFuture<Boolean> written = new CompletableFuture<>();
     admin.setPasswords(
-        path,
+        entity,
         current,
         updated,
         () -> written.complete(false),

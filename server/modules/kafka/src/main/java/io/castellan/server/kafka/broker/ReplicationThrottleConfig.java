@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.replication.fetcher.ReplicationThrottle;
@@ -58,7 +58,7 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
   static long rate(ClusterImage current, int brokerId, String key) {
     String rate = current.brokerConfig(String.valueOf(brokerId)).get(key);
     if (rate == null) {
-      rate = current.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(key);
+      rate = current.config(ConfigEntity.ALL_BROKERS).get(key);
     }
     try {
       return rate == null ? Long.MAX_VALUE : Long.parseLong(rate.strip());

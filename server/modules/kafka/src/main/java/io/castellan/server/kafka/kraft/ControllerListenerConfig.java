@@ -10,6 +10,7 @@ import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.broker.DynamicConnectionQuotas;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.network.ConnectionQuotas;
@@ -217,8 +218,7 @@ final class ControllerListenerConfig implements ConfigStore.NodeCheck, AutoClose
     if (isStatic) {
       return Map.of();
     }
-    Map<String, String> entries =
-        select(image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME), false);
+    Map<String, String> entries = select(image.config(ConfigEntity.ALL_BROKERS), false);
     entries.keySet().removeIf(name -> !isLimit(name));
     entries.putAll(select(image.brokerConfig(Integer.toString(node.nodeId())), !node.isBroker()));
     return entries;

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.R
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
 import io.castellan.kafka.protocol.message.ElectLeaders;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
@@ -118,12 +119,12 @@ final class TopicAdmin {
 
   private void configure(
       String topic, Map<String, String> changes, CompletableFuture<Void> result) {
-    String path = "topics/" + topic;
+    ConfigEntity entity = ConfigEntity.topic(topic);
     Consumer<ErrorCode> done = completing(result, "configure", topic);
     store
         .configs()
         .read(
-            path,
+            entity,
             (error, raw) -> {
               var stored =
                   new ConfigStore.VersionedConfig(
@@ -143,7 +144,7 @@ final class TopicAdmin {
                 TopicConfigValidator.validate(config, brokerConfig.settings());
                 store
                     .configs()
-                    .replace(path, stored, config, () -> configure(topic, changes, result), done);
+                    .replace(entity, stored, config, () -> configure(topic, changes, result), done);
               } catch (InvalidAdminRequestException e) {
                 result.completeExceptionally(failure("configure", topic, e.getMessage()));
               }

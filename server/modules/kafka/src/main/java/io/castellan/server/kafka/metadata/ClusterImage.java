@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +27,7 @@ public final class ClusterImage {
   private final ShardedImmutableMap<String, Map<String, String>> topicConfigs;
   private final ShardedImmutableMap<String, Map<String, String>> brokerConfigs;
   private final ShardedImmutableMap<String, Map<String, String>> userConfigs;
-  private final ShardedImmutableMap<String, Map<String, String>> entityConfigs;
+  private final ShardedImmutableMap<ConfigEntity, Map<String, String>> entityConfigs;
   private final FinalizedFeatures features;
 
   private ClusterImage(
@@ -38,7 +39,7 @@ public final class ClusterImage {
       ShardedImmutableMap<String, Map<String, String>> topicConfigs,
       ShardedImmutableMap<String, Map<String, String>> brokerConfigs,
       ShardedImmutableMap<String, Map<String, String>> userConfigs,
-      ShardedImmutableMap<String, Map<String, String>> entityConfigs,
+      ShardedImmutableMap<ConfigEntity, Map<String, String>> entityConfigs,
       FinalizedFeatures features) {
     this.clusterId = clusterId;
     this.controllerId = controllerId;
@@ -154,7 +155,7 @@ public final class ClusterImage {
   /**
    * Returns a broker's dynamic config, which may be empty.
    *
-   * @param brokerId the broker ID, or {@code <default>} for the cluster-wide default
+   * @param brokerId the broker ID, or empty for the cluster-wide default
    */
   public Map<String, String> brokerConfig(String brokerId) {
     return brokerConfigs.getOrDefault(brokerId, Map.of());
@@ -165,45 +166,36 @@ public final class ClusterImage {
     return userConfigs;
   }
 
-  /**
-   * Returns the configs of clients, user-client pairs, IP addresses, groups and client metrics, by
-   * their path under {@code /config}, such as {@code groups/g}.
-   */
-  public Map<String, Map<String, String>> entityConfigs() {
+  /** Returns the configs of clients, user-client pairs, IP addresses, groups and client metrics. */
+  public Map<ConfigEntity, Map<String, String>> entityConfigs() {
     return entityConfigs;
   }
 
   /** Returns a group's config overrides, which may be empty. */
   public Map<String, String> groupConfig(String group) {
-    return entityConfigs.getOrDefault(
-        "groups/" + ConfigEntityNameSanitizer.sanitize(group), Map.of());
+    return entityConfigs.getOrDefault(ConfigEntity.Type.GROUP.named(group), Map.of());
   }
 
-  /**
-   * Returns the config of any entity, which may be empty.
-   *
-   * @param path such as {@code topics/t}, {@code brokers/<default>} or {@code
-   *     users/alice/clients/app}
-   */
-  public Map<String, String> config(String path) {
-    ConfigPath parsed = ConfigPath.parse(path);
-    return switch (parsed.kind()) {
-      case TOPIC -> topicConfig(parsed.name());
-      case BROKER -> brokerConfig(parsed.name());
-      case USER -> userConfigs.getOrDefault(parsed.name(), Map.of());
-      case OTHER -> entityConfigs.getOrDefault(path, Map.of());
+  /** Returns the config of any entity, which may be empty. */
+  public Map<String, String> config(ConfigEntity entity) {
+    return switch (entity.type()) {
+      case TOPIC -> topicConfig(entity.name());
+      case BROKER -> brokerConfig(entity.name());
+      default ->
+          entity.isUser()
+              ? userConfigs.getOrDefault(entity.name(), Map.of())
+              : entityConfigs.getOrDefault(entity, Map.of());
     };
   }
 
-  /** Returns the paths of all entities that have a {@link #config}. */
-  public Stream<String> configPaths() {
+  /** Returns all entities that have a {@link #config}. */
+  public Stream<ConfigEntity> configEntities() {
     return Stream.of(
-            topicConfigs.keySet().stream().map(topic -> "topics/" + topic),
-            brokerConfigs.keySet().stream().map(broker -> "brokers/" + broker),
-            userConfigs.keySet().stream()
-                .map(user -> "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user)),
+            topicConfigs.keySet().stream().map(ConfigEntity::topic),
+            brokerConfigs.keySet().stream().map(ConfigEntity::broker),
+            userConfigs.keySet().stream().map(ConfigEntity::user),
             entityConfigs.keySet().stream())
-        .flatMap(paths -> paths);
+        .flatMap(entities -> entities);
   }
 
   /**
@@ -230,10 +222,10 @@ public final class ClusterImage {
     return delta;
   }
 
-  private static void addChanges(
-      ShardedImmutableMap<String, Map<String, String>> configs,
-      ShardedImmutableMap<String, Map<String, String>> earlier,
-      Map<String, Map<String, String>> changes) {
+  private static <K> void addChanges(
+      ShardedImmutableMap<K, Map<String, String>> configs,
+      ShardedImmutableMap<K, Map<String, String>> earlier,
+      Map<K, Map<String, String>> changes) {
     configs.forEachChangeSince(
         earlier, (entity, config) -> changes.put(entity, config == null ? Map.of() : config));
   }
@@ -263,13 +255,12 @@ public final class ClusterImage {
   }
 
   /** Applies config changes and drops entities whose config is now empty. */
-  private static ShardedImmutableMap<String, Map<String, String>> merge(
-      ShardedImmutableMap<String, Map<String, String>> before,
-      Map<String, Map<String, String>> changes) {
+  private static <K> ShardedImmutableMap<K, Map<String, String>> merge(
+      ShardedImmutableMap<K, Map<String, String>> before, Map<K, Map<String, String>> changes) {
     if (changes.isEmpty()) {
       return before;
     }
-    ShardedImmutableMap.Editor<String, Map<String, String>> merged = before.edit();
+    ShardedImmutableMap.Editor<K, Map<String, String>> merged = before.edit();
     changes.forEach(
         (entity, config) -> {
           if (config.isEmpty()) {

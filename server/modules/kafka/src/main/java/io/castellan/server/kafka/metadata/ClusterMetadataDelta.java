@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.metadata;
 
+import io.castellan.server.config.dynamic.ConfigEntity;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -18,7 +19,7 @@ public final class ClusterMetadataDelta {
   private final Map<String, Map<String, String>> topicConfigs = new HashMap<>();
   private final Map<String, Map<String, String>> brokerConfigs = new HashMap<>();
   private final Map<String, Map<String, String>> userConfigs = new HashMap<>();
-  private final Map<String, Map<String, String>> entityConfigs = new HashMap<>();
+  private final Map<ConfigEntity, Map<String, String>> entityConfigs = new HashMap<>();
   private @Nullable FinalizedFeatures features;
   private @Nullable SortedMap<Integer, BrokerImage> brokers;
   private @Nullable Integer controllerId;
@@ -54,33 +55,16 @@ public final class ClusterMetadataDelta {
     topicConfigs.put(topic, config);
   }
 
-  /** Replaces a broker's config. The ID {@code <default>} is the cluster-wide default. */
-  public void putBrokerConfig(String brokerId, Map<String, String> config) {
-    brokerConfigs.put(brokerId, config);
-  }
-
-  /** Replaces a user's config. */
-  public void putUserConfig(String user, Map<String, String> config) {
-    userConfigs.put(user, config);
-  }
-
-  /**
-   * Replaces the config of a client, IP address or group.
-   *
-   * @param path the path under {@code /config}, such as {@code users/alice/clients/app}
-   */
-  public void putEntityConfig(String path, Map<String, String> config) {
-    entityConfigs.put(path, config);
-  }
-
-  /** Replaces the config of any entity; see {@link ClusterImage#config}. */
-  public void putConfig(String path, Map<String, String> config) {
-    ConfigPath parsed = ConfigPath.parse(path);
-    switch (parsed.kind()) {
-      case TOPIC -> putTopicConfig(parsed.name(), config);
-      case BROKER -> putBrokerConfig(parsed.name(), config);
-      case USER -> putUserConfig(parsed.name(), config);
-      case OTHER -> putEntityConfig(path, config);
+  /** Replaces the config of any entity. */
+  public void putConfig(ConfigEntity entity, Map<String, String> config) {
+    if (entity.isTopic()) {
+      topicConfigs.put(entity.name(), config);
+    } else if (entity.isBroker()) {
+      brokerConfigs.put(entity.name(), config);
+    } else if (entity.isUser()) {
+      userConfigs.put(entity.name(), config);
+    } else {
+      entityConfigs.put(entity, config);
     }
   }
 
@@ -145,7 +129,7 @@ public final class ClusterMetadataDelta {
     return userConfigs;
   }
 
-  Map<String, Map<String, String>> entityConfigs() {
+  Map<ConfigEntity, Map<String, String>> entityConfigs() {
     return entityConfigs;
   }
 

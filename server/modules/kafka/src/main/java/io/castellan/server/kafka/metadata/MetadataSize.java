@@ -51,6 +51,10 @@ public final class MetadataSize {
     return config.isEmpty() ? 0 : CONFIG_COPIES * (HeapSize.ofString(entity) + HeapSize.of(config));
   }
 
+  public static long growth(String entity, Map<String, String> before, Map<String, String> after) {
+    return ofConfig(entity, after) - ofConfig(entity, before);
+  }
+
   /** Returns the size of a hosted replica. */
   public static long ofLog(String topic) {
     return LOG_BYTES + (long) NAMES_PER_LOG * topic.length();
@@ -76,8 +80,7 @@ public final class MetadataSize {
     replaceConfigs(delta.topicConfigs(), before::topicConfig);
     replaceConfigs(delta.brokerConfigs(), before::brokerConfig);
     replaceConfigs(delta.userConfigs(), name -> before.userConfigs().getOrDefault(name, Map.of()));
-    replaceConfigs(
-        delta.entityConfigs(), name -> before.entityConfigs().getOrDefault(name, Map.of()));
+    replaceConfigs(delta.entityConfigs(), before::config);
   }
 
   private void replaceTopic(@Nullable TopicImage before, TopicImage after) {
@@ -114,10 +117,9 @@ public final class MetadataSize {
     }
   }
 
-  private void replaceConfigs(
-      Map<String, Map<String, String>> changed, Function<String, Map<String, String>> before) {
+  private <K> void replaceConfigs(
+      Map<K, Map<String, String>> changed, Function<K, Map<String, String>> before) {
     changed.forEach(
-        (name, config) ->
-            configBytes += ofConfig(name, config) - ofConfig(name, before.apply(name)));
+        (key, config) -> configBytes += growth(key.toString(), before.apply(key), config));
   }
 }

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.quota;
 
+import io.castellan.server.config.dynamic.ConfigEntity;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,12 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record QuotaEntity(
     @Nullable String user, @Nullable String client, @Nullable String address) {
-  /**
-   * The name of the default entity, whose quota applies to every user, client ID or address without
-   * a quota of its own. It starts with an unpaired surrogate, which UTF-8 cannot encode, so that no
-   * name from a client equals it.
-   */
-  public static final String DEFAULT = Character.MIN_HIGH_SURROGATE + "<default>";
+  /** The name whose quota applies to every user, client ID or address without one of its own. */
+  public static final String DEFAULT = ConfigEntity.DEFAULT;
 
   /** Returns the entity for a user, a client ID, or both. */
   public static QuotaEntity of(@Nullable String user, @Nullable String client) {
@@ -26,5 +23,24 @@ public record QuotaEntity(
   /** Returns the entity for an IP address. */
   public static QuotaEntity ofAddress(String address) {
     return new QuotaEntity(null, null, address);
+  }
+
+  /** Returns whose quotas a config holds, or null if it is another kind of config. */
+  public static @Nullable QuotaEntity from(ConfigEntity entity) {
+    return switch (entity.type()) {
+      case USER -> of(entity.name(), entity.client());
+      case CLIENT -> of(null, entity.name());
+      case IP -> ofAddress(entity.name());
+      default -> null;
+    };
+  }
+
+  public ConfigEntity configEntity() {
+    if (address != null) {
+      return ConfigEntity.Type.IP.named(address);
+    }
+    return user == null
+        ? ConfigEntity.Type.CLIENT.named(client == null ? DEFAULT : client)
+        : new ConfigEntity(ConfigEntity.Type.USER, user, client);
   }
 }

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials;
 import io.castellan.server.auth.ScramHash;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import java.util.Collection;
 import java.util.List;
@@ -48,12 +49,10 @@ public interface ConfigStore {
   /**
    * Reads an entity's current config, which may be newer than the cluster image.
    *
-   * @param entityPath such as {@code topics/t}, {@code brokers/<default>} or {@code
-   *     users/alice/clients/app}
    * @param done receives {@code NONE} and the config, or an error, in which case the caller must
    *     not overwrite the config
    */
-  void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done);
+  void read(ConfigEntity entity, BiConsumer<ErrorCode, VersionedConfig> done);
 
   /**
    * Replaces an entity's config and notifies all brokers.
@@ -63,7 +62,7 @@ public interface ConfigStore {
    * @param done receives {@code NONE} or the error
    */
   void replace(
-      String entityPath,
+      ConfigEntity entity,
       VersionedConfig expected,
       Map<String, String> config,
       Runnable onConflict,
@@ -82,7 +81,7 @@ public interface ConfigStore {
 
   /** Like {@link #replace}, but sets a user's SCRAM credentials from salted passwords. */
   default void setPasswords(
-      String entityPath,
+      ConfigEntity entity,
       VersionedConfig expected,
       List<AlterUserScramCredentials.Request.ScramCredentialUpsertion> passwords,
       Runnable onConflict,
@@ -98,6 +97,6 @@ public interface ConfigStore {
                   password.iterations())
               .text());
     }
-    replace(entityPath, expected, config, onConflict, done);
+    replace(entity, expected, config, onConflict, done);
   }
 }

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.NumericSystemProperty;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
@@ -48,8 +49,6 @@ public final class ClientTelemetryManager {
   private static final String TOTAL_BYTES_PROPERTY = "castellan.telemetry.max.stored.bytes";
   private static final String CLIENT_BYTES_PROPERTY =
       "castellan.telemetry.max.stored.bytes.per.client";
-
-  private static final String CONFIG_PATH_PREFIX = "client-metrics/";
 
   /** The metrics that a client should push and the push interval. */
   public record ClientSubscription(
@@ -119,19 +118,19 @@ public final class ClientTelemetryManager {
   /**
    * Replaces the subscriptions. Must be called from one thread only.
    *
-   * @param configs the entity configs by their path under {@code /config}
+   * @param configs may include those of other kinds of entity
    */
-  public void update(Map<String, Map<String, String>> configs) {
+  public void update(Map<ConfigEntity, Map<String, String>> configs) {
     List<ClientMetricsSubscription> subscriptions = new ArrayList<>();
     configs.forEach(
-        (path, config) -> {
-          if (path.startsWith(CONFIG_PATH_PREFIX)) {
+        (entity, config) -> {
+          if (entity.type() == ConfigEntity.Type.CLIENT_METRICS) {
             try {
               subscriptions.add(ClientMetricsSubscription.of(config));
             } catch (ClientMetricsSubscription.InvalidSubscriptionException | ConfigException e) {
               log.error(
-                  "Ignoring an invalid client metrics subscription path={} reason={}",
-                  path,
+                  "Ignoring an invalid client metrics subscription entity={} reason={}",
+                  entity,
                   e.getMessage());
             }
           }

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.castellan.server.kafka.quota.ClientQuotaSnapshot;
 import io.castellan.server.kafka.quota.ClientQuotaType;
+import io.castellan.server.kafka.quota.QuotaFixtures;
 import io.castellan.server.lane.Clock;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -25,8 +25,7 @@ class ClientQuotaLoaderTest {
     assertTrue(quotas.recordAndGetThrottleMs(BYTES, "alice", "greedy", 1e6) > 0);
     assertEquals(0, quotas.recordAndGetThrottleMs(BYTES, "alice", "modest", 1));
 
-    quotas.update(
-        QuotaConfigPaths.parseQuotas(Map.of("clients/<default>", Map.of(BYTES.key(), "1e9"))));
+    quotas.update(QuotaFixtures.quotasOf(Map.of("clients/<default>", Map.of(BYTES.key(), "1e9"))));
     assertEquals(0, quotas.recordAndGetThrottleMs(BYTES, "alice", "allowed", 1e6));
 
     quotas.update(ClientQuotaSnapshot.NONE);

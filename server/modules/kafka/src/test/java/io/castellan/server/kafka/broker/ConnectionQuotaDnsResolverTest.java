@@ -2,8 +2,8 @@ package io.castellan.server.kafka.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
+import io.castellan.server.kafka.quota.QuotaFixtures;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
 import java.net.InetAddress;
@@ -67,7 +67,7 @@ class ConnectionQuotaDnsResolverTest {
 
   private void setQuota() {
     quotas.update(
-        QuotaConfigPaths.parseQuotas(Map.of("ips/build", Map.of("connection_creation_rate", "1"))));
+        QuotaFixtures.quotasOf(Map.of("ips/build", Map.of("connection_creation_rate", "1"))));
     resolver.setHosts(Set.of("build"));
     drainLane();
   }

@@ -5,7 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.LogSettings;
 import io.castellan.server.config.TopicConfig;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.store.ZkConfigStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -102,8 +104,9 @@ class DynamicBrokerConfigTest {
     return LogSettings.of(settings.effective()).recoveryThreadsPerDir();
   }
 
-  private static void write(ZkConfigStore admin, String entity, Map<String, String> settings)
+  private static void write(ZkConfigStore admin, String path, Map<String, String> settings)
       throws Exception {
+    ConfigEntity entity = ConfigPaths.parse(path);
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
     admin.read(
         entity,

@@ -7,6 +7,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -31,7 +32,7 @@ class GroupConfigCacheTest {
 
   private void set(String group, Map<String, String> config) {
     ClusterMetadataDelta delta = new ClusterMetadataDelta();
-    delta.putEntityConfig("groups/" + group, config);
+    delta.putConfig(ConfigPaths.parse("groups/" + group), config);
     cluster = cluster.apply(delta);
   }
 

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
 import io.castellan.server.lane.ManualClock;
 import java.net.InetAddress;
 import java.util.HashMap;
@@ -21,7 +20,7 @@ class ClientQuotaManagerTest {
       new ClientQuotaManager(ClientQuotaManager.Config.DEFAULT, Map.of(), clock);
 
   private void setQuota(String entity, ClientQuotaType quotaType, String limit) {
-    quotas.update(QuotaConfigPaths.parseQuotas(Map.of(entity, Map.of(quotaType.key(), limit))));
+    quotas.update(QuotaFixtures.quotasOf(Map.of(entity, Map.of(quotaType.key(), limit))));
   }
 
   @Test
@@ -40,13 +39,12 @@ class ClientQuotaManagerTest {
     for (int i = byPrecedence.size() - 1; i >= 0; i--) {
       configs.put(byPrecedence.get(i), Map.of(BYTES.key(), String.valueOf(i + 1)));
       ClientQuotaSnapshot.ResolvedQuota found =
-          QuotaConfigPaths.parseQuotas(configs).find(BYTES, "a b", "app");
+          QuotaFixtures.quotasOf(configs).find(BYTES, "a b", "app");
       assertEquals(i + 1, found == null ? 0 : found.limit(), byPrecedence.get(i));
     }
     assertEquals(
         null,
-        QuotaConfigPaths.parseQuotas(configs)
-            .find(ClientQuotaType.CONSUMER_BYTE_RATE, "a b", "app"));
+        QuotaFixtures.quotasOf(configs).find(ClientQuotaType.CONSUMER_BYTE_RATE, "a b", "app"));
   }
 
   @Test
@@ -108,7 +106,7 @@ class ClientQuotaManagerTest {
     InetAddress firstAddress = InetAddress.getByName("10.0.0.1");
     InetAddress secondAddress = InetAddress.getByName("10.0.0.2");
     ClientQuotaSnapshot snapshot =
-        QuotaConfigPaths.parseQuotas(
+        QuotaFixtures.quotasOf(
             Map.of(
                 "ips/<default>", Map.of(key, "3"),
                 "ips/build1.example.org", Map.of(key, "2"),

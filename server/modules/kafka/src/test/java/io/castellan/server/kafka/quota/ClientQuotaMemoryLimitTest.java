@@ -3,7 +3,6 @@ package io.castellan.server.kafka.quota;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
 import io.castellan.server.lane.ManualClock;
 import java.util.HashSet;
 import java.util.Map;
@@ -27,8 +26,7 @@ class ClientQuotaMemoryLimitTest {
 
   @Test
   void clientIdsBeyondMemoryLimitShareOneQuotaUntilIdleClientsAreEvicted() {
-    quotas.update(
-        QuotaConfigPaths.parseQuotas(Map.of("clients/<default>", Map.of(BYTES.key(), "1000"))));
+    quotas.update(QuotaFixtures.quotasOf(Map.of("clients/<default>", Map.of(BYTES.key(), "1000"))));
     int throttleMs = 0;
     for (int i = 0; i < 1000; i++) {
       throttleMs = quotas.recordAndGetThrottleMs(BYTES, "alice", "c" + i, 100);

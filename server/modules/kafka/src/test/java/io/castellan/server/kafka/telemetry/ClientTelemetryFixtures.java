@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.shaded.io.opentelemetry.proto.common.v1.AnyValue;
@@ -60,7 +61,9 @@ public final class ClientTelemetryFixtures {
   /** Subscribes all clients to the metrics with these prefixes. */
   public static void subscribe(ClientTelemetryManager telemetry, String prefixes) {
     telemetry.update(
-        Map.of("client-metrics/one", Map.of("metrics", prefixes, "interval.ms", "100")));
+        Map.of(
+            ConfigEntity.Type.CLIENT_METRICS.named("one"),
+            Map.of("metrics", prefixes, "interval.ms", "100")));
   }
 
   /** Fetches a client's subscription, pushes the metrics and asserts that they are accepted. */

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.Bytes;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.lane.ManualClock;
 import java.util.Map;
 import java.util.Random;
@@ -35,7 +36,7 @@ class ClientTelemetryManagerTest {
   private void subscribe(String match, String interval) {
     telemetry.update(
         Map.of(
-            "client-metrics/one",
+            ConfigEntity.Type.CLIENT_METRICS.named("one"),
             Map.of("metrics", "org.apache.kafka.,b", "interval.ms", interval, "match", match)));
   }
 

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.controller.core;
 
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class MinIsrResolver {
     if (topicValue != null) {
       return topicValue;
     }
-    Integer clusterDefault = parse(image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME));
+    Integer clusterDefault = parse(image.config(ConfigEntity.ALL_BROKERS));
     int min = replicas.isEmpty() ? 1 : Integer.MAX_VALUE;
     for (BrokerImage replica : replicas) {
       Integer brokerValue = parse(image.brokerConfig(Integer.toString(replica.id())));

@@ -9,7 +9,6 @@ import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
 import io.castellan.server.kafka.admin.ClientQuotaValidator;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
 import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -129,7 +128,7 @@ public final class AlterClientQuotasHandler
     Map<String, @Nullable Double> changes = new TreeMap<>();
     entry.ops().forEach(op -> changes.put(op.key(), op.remove() ? null : op.value()));
     EntityConfigUpdater updater =
-        new EntityConfigUpdater(metadataCache, configStore, QuotaConfigPaths.pathOf(entity));
+        new EntityConfigUpdater(metadataCache, configStore, entity.configEntity());
     Runnable apply =
         () ->
             updater.apply(

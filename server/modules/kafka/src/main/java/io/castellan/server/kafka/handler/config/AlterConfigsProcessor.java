@@ -11,6 +11,7 @@ import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicConfigUpdateValidator;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
@@ -81,10 +82,10 @@ final class AlterConfigsProcessor {
   /**
    * The config resource being altered.
    *
-   * @param entity its path under {@code /config} in ZooKeeper
    * @param change applies and validates the request, from one stored form to the next
    */
-  private record Target(String entity, EntityConfigUpdater.Change change, StorageFormat format) {}
+  private record Target(
+      ConfigEntity entity, EntityConfigUpdater.Change change, StorageFormat format) {}
 
   /**
    * Alters one resource.
@@ -124,7 +125,7 @@ final class AlterConfigsProcessor {
   /** Adds the checks of the controller listener, if the target is this node's own config. */
   private Target withNodeCheck(Target target, Collection<String> names) {
     String id = Integer.toString(metadataCache.brokerId());
-    if (!target.entity.equals("brokers/" + id)) {
+    if (!target.entity.equals(ConfigEntity.broker(id))) {
       return target;
     }
     return new Target(
@@ -179,7 +180,7 @@ final class AlterConfigsProcessor {
     if (type == ConfigResourceTypes.TOPIC) {
       checkTopic(name);
       return new Target(
-          "topics/" + name,
+          ConfigEntity.topic(name),
           stored -> {
             Map<String, String> before =
                 names.contains(StoredConfigs.INTERNAL_SEGMENT_BYTES)
@@ -194,7 +195,7 @@ final class AlterConfigsProcessor {
             // return.
             ClusterImage image = metadataCache.image();
             return StoredConfigs.stored(
-                "topics/" + name,
+                ConfigEntity.topic(name),
                 after,
                 image.isKafka4()
                     || (image.isKraft() && StoredConfigs.resizesSegments(stored, after)));
@@ -206,9 +207,8 @@ final class AlterConfigsProcessor {
         return controllerTarget(name, names, change);
       }
       ConfigResourceTypes.checkBroker(name, metadataCache.brokerId());
-      String broker = name.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : name;
       return new Target(
-          "brokers/" + broker,
+          ConfigEntity.broker(name),
           stored -> {
             Map<String, String> before = StoredBrokerConfig.requested(stored);
             Map<String, String> after = change.apply(new TreeMap<>(before));
@@ -230,7 +230,7 @@ final class AlterConfigsProcessor {
           ErrorCode.INVALID_REQUEST, "Unable to parse broker name as a base 10 number.");
     }
     return new Target(
-        "brokers/" + (name.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : name),
+        ConfigEntity.broker(name),
         stored -> {
           names.forEach(key -> stored.remove(StoredBrokerConfig.PREFIX + key));
           Map<String, String> after = change.apply(stored);

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.handler.config;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredBrokerConfig;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -52,49 +52,50 @@ public final class ConfigRepair {
   private void onImage(ClusterImage before, ClusterImage after) {
     boolean upgraded = before.isKafka4() != after.isKafka4();
     if (cache.isController() && (upgraded || before.controllerId() != after.controllerId())) {
-      repair(after.configPaths().filter(path -> !path.startsWith("brokers/")).iterator());
+      repair(after.configEntities().filter(entity -> !entity.isBroker()).iterator());
     }
     if (broker != null) {
       repair(
-          Stream.of("brokers/" + BrokerConfigLayers.DEFAULT_NAME, "brokers/" + cache.brokerId())
-              .filter(path -> upgraded || !before.config(path).equals(after.config(path)))
+          Stream.of(
+                  ConfigEntity.ALL_BROKERS, ConfigEntity.broker(Integer.toString(cache.brokerId())))
+              .filter(entity -> upgraded || !before.config(entity).equals(after.config(entity)))
               .iterator());
     }
   }
 
   /** Writes one config at a time. */
-  private void repair(Iterator<String> paths) {
-    while (paths.hasNext()) {
-      String path = paths.next();
-      Map<String, String> config = cache.image().config(path);
-      if (!repaired(path, config).equals(config)) {
-        new EntityConfigUpdater(cache, store, path)
+  private void repair(Iterator<ConfigEntity> entities) {
+    while (entities.hasNext()) {
+      ConfigEntity entity = entities.next();
+      Map<String, String> config = cache.image().config(entity);
+      if (!repaired(entity, config).equals(config)) {
+        new EntityConfigUpdater(cache, store, entity)
             .apply(
-                stored -> repaired(path, stored),
+                stored -> repaired(entity, stored),
                 false,
                 error -> {
                   if (error.code() == ErrorCode.NONE) {
                     log.info(
-                        "Rewrote a config in a form that Apache Kafka can load entity={}", path);
+                        "Rewrote a config in a form that Apache Kafka can load entity={}", entity);
                   } else if (error.code() == ErrorCode.NOT_CONTROLLER) {
                     return;
                   } else {
                     log.warn(
                         "Cannot rewrite a config that Apache Kafka would not load. Before you go back to it, set any key of this entity with kafka-configs.sh entity={} error={}",
-                        path,
+                        entity,
                         error.code());
                   }
-                  repair(paths);
+                  repair(entities);
                 });
         return;
       }
     }
   }
 
-  private Map<String, String> repaired(String path, Map<String, String> config) {
+  private Map<String, String> repaired(ConfigEntity entity, Map<String, String> config) {
     boolean kafka4 = cache.image().isKafka4();
-    return broker != null && path.startsWith("brokers/")
+    return broker != null && entity.isBroker()
         ? StoredBrokerConfig.stored(broker, kafka4, config, config)
-        : StoredConfigs.stored(path, config, kafka4);
+        : StoredConfigs.stored(entity, config, kafka4);
   }
 }

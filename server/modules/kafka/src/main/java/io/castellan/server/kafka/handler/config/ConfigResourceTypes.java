@@ -3,10 +3,10 @@ package io.castellan.server.kafka.handler.config;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.membership.MetadataCache;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 
 /** The wire codes of the config resource types, and helpers shared by the config handlers. */
 public final class ConfigResourceTypes {
@@ -37,10 +37,9 @@ public final class ConfigResourceTypes {
     }
   }
 
-  /** Returns the path under {@code /config} for a group or a client metrics subscription. */
-  static String path(byte type, String name) {
-    return (type == GROUP ? "groups/" : "client-metrics/")
-        + ConfigEntityNameSanitizer.sanitize(name);
+  /** Returns the entity of a group or a client metrics subscription. */
+  static ConfigEntity entity(byte type, String name) {
+    return (type == GROUP ? ConfigEntity.Type.GROUP : ConfigEntity.Type.CLIENT_METRICS).named(name);
   }
 
   /**
@@ -51,7 +50,7 @@ public final class ConfigResourceTypes {
     ClusterImage image = metadataCache.image();
     return BrokerConfigLayers.withoutInvalid(
             config.settings(),
-            image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
+            image.config(ConfigEntity.ALL_BROKERS),
             image.brokerConfig(String.valueOf(metadataCache.brokerId())),
             // Invalid stored values are skipped silently here, because they have already been
             // logged.
@@ -67,7 +66,7 @@ public final class ConfigResourceTypes {
       MetadataCache metadataCache, BrokerConfigLayers layers) {
     ClusterImage image = metadataCache.image();
     return layers.withStoredValues(
-        image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME),
+        image.config(ConfigEntity.ALL_BROKERS),
         image.brokerConfig(String.valueOf(metadataCache.brokerId())));
   }
 

@@ -245,9 +245,7 @@ public final class DescribeConfigsHandler
     }
     return metadataCache
         .image()
-        .entityConfigs()
-        .getOrDefault(
-            ConfigResourceTypes.path(resource.resourceType(), resource.resourceName()), Map.of());
+        .config(ConfigResourceTypes.entity(resource.resourceType(), resource.resourceName()));
   }
 
   private static ResourceResult config(

@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.GroupConfig;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
@@ -49,8 +50,8 @@ final class EntityConfigAlterer {
               ? "Default group resources are not allowed."
               : "Subscription name can't be empty");
     }
-    String path = ConfigResourceTypes.path(type, name);
-    new EntityConfigUpdater(metadataCache, configStore, path)
+    ConfigEntity entity = ConfigResourceTypes.entity(type, name);
+    new EntityConfigUpdater(metadataCache, configStore, entity)
         .apply(
             before -> {
               Map<String, String> after = change.apply(before);
@@ -58,9 +59,9 @@ final class EntityConfigAlterer {
                 checkGroup(after);
               } else {
                 checkSubscription(after);
-                checkPatterns(StoredConfigs.stored(path, after, true).getOrDefault("match", ""));
+                checkPatterns(StoredConfigs.stored(entity, after, true).getOrDefault("match", ""));
               }
-              return StoredConfigs.stored(path, after, metadataCache.image().isKafka4());
+              return StoredConfigs.stored(entity, after, metadataCache.image().isKafka4());
             },
             validateOnly,
             done);

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.handler.config;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.membership.MetadataCache;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -28,7 +30,7 @@ public final class EntityConfigUpdater {
 
   private final MetadataCache metadataCache;
   private final ConfigStore configStore;
-  private final String path;
+  private final ConfigEntity entity;
   private final Executor executor;
 
   /** Computes the new config from the stored one. */
@@ -42,13 +44,10 @@ public final class EntityConfigUpdater {
     Map<String, String> apply(Map<String, String> settings) throws InvalidAdminRequestException;
   }
 
-  /**
-   * Creates an updater that computes the change on the calling thread.
-   *
-   * @param path the entity's path under {@code /config}
-   */
-  public EntityConfigUpdater(MetadataCache metadataCache, ConfigStore configStore, String path) {
-    this(metadataCache, configStore, path, Runnable::run);
+  /** Creates an updater that computes the change on the calling thread. */
+  public EntityConfigUpdater(
+      MetadataCache metadataCache, ConfigStore configStore, ConfigEntity entity) {
+    this(metadataCache, configStore, entity, Runnable::run);
   }
 
   /**
@@ -57,10 +56,13 @@ public final class EntityConfigUpdater {
    * @param executor runs the computation of the new config
    */
   EntityConfigUpdater(
-      MetadataCache metadataCache, ConfigStore configStore, String path, Executor executor) {
+      MetadataCache metadataCache,
+      ConfigStore configStore,
+      ConfigEntity entity,
+      Executor executor) {
     this.metadataCache = metadataCache;
     this.configStore = configStore;
-    this.path = path;
+    this.entity = entity;
     this.executor = executor;
   }
 
@@ -70,7 +72,8 @@ public final class EntityConfigUpdater {
    */
   public void apply(Change change, boolean validateOnly, Consumer<KafkaAdminApiError> done) {
     if (!metadataCache.image().isKraft()
-        && ((path + "/").contains("/./") || (path + "/").contains("/../"))) {
+        && Stream.of(entity.name(), entity.client())
+            .anyMatch(name -> ".".equals(name) || "..".equals(name))) {
       done.accept(
           new KafkaAdminApiError(
               ErrorCode.INVALID_REQUEST,
@@ -78,7 +81,7 @@ public final class EntityConfigUpdater {
       return;
     }
     configStore.read(
-        path,
+        entity,
         (error, stored) -> {
           if (error == ErrorCode.NONE) {
             executor.execute(() -> apply(change, stored, validateOnly, done));
@@ -101,7 +104,7 @@ public final class EntityConfigUpdater {
       return;
     } catch (RuntimeException | StackOverflowError e) {
       // On a lane this would stop the node, and on a pool the client would get no response.
-      log.error("Rejected a config change that could not be validated entity={}", path, e);
+      log.error("Rejected a config change that could not be validated entity={}", entity, e);
       done.accept(
           new KafkaAdminApiError(
               ErrorCode.INVALID_CONFIG,
@@ -113,14 +116,14 @@ public final class EntityConfigUpdater {
       return;
     }
     configStore.replace(
-        path,
+        entity,
         stored,
         after,
         () -> apply(change, validateOnly, done),
         error -> {
           if (error == ErrorCode.NONE) {
             metadataCache.awaitImage(
-                current -> reflectsChange(current.config(path), stored.config(), after),
+                current -> reflectsChange(current.config(entity), stored.config(), after),
                 VISIBLE_WITHIN_MS,
                 current -> done.accept(SUCCESS),
                 () -> done.accept(SUCCESS));

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.handler.config;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.ListConfigResources;
 import io.castellan.kafka.protocol.message.ListConfigResources.Response.ConfigResource;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterImage;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -70,12 +70,10 @@ public final class ListConfigResourcesHandler
           image.topics().keySet().stream().filter(topic -> !LogCluster.isPrivate(topic));
       case ConfigResourceTypes.BROKER, ConfigResourceTypes.BROKER_LOGGER ->
           image.brokers().keySet().stream().map(String::valueOf);
-      default -> {
-        String parent = ConfigResourceTypes.path(type, "");
-        yield image.entityConfigs().keySet().stream()
-            .filter(path -> path.startsWith(parent))
-            .map(path -> ConfigEntityNameSanitizer.desanitize(path.substring(parent.length())));
-      }
+      default ->
+          image.entityConfigs().keySet().stream()
+              .filter(entity -> entity.equals(ConfigResourceTypes.entity(type, entity.name())))
+              .map(ConfigEntity::name);
     };
   }
 

@@ -6,13 +6,13 @@ import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.Scr
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Request.ScramCredentialUpsertion;
 import io.castellan.kafka.protocol.message.AlterUserScramCredentials.Response.Result;
 import io.castellan.server.auth.ScramHash;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.handler.AdminWriteLimiter;
 import io.castellan.server.kafka.handler.OrderedAsyncResultCollector;
 import io.castellan.server.kafka.handler.config.EntityConfigUpdater;
 import io.castellan.server.kafka.membership.MetadataCache;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.network.KafkaApiHandler;
 import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
@@ -179,8 +179,7 @@ public final class AlterUserScramCredentialsHandler
   }
 
   private EntityConfigUpdater updater(String user) {
-    return new EntityConfigUpdater(
-        metadataCache, configStore, "users/" + ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
+    return new EntityConfigUpdater(metadataCache, configStore, ConfigEntity.user(user));
   }
 
   private static Map<String, String> applyChanges(

@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.DeleteTopics;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.metadata.ConfigRecord;
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.group.LegacyZkOffsetStorage;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
@@ -124,8 +124,8 @@ final class BrokerStore implements MetadataStore {
 
   /** Returns the operations that turn one config of a topic or a broker into another. */
   static List<IncrementalAlterConfigs.Request.AlterableConfig> operations(
-      String path, Map<String, String> before, Map<String, String> after) {
-    return EntityConfigs.records(path, before, after).stream()
+      ConfigEntity entity, Map<String, String> before, Map<String, String> after) {
+    return EntityConfigs.records(entity, before, after).stream()
         .map(ConfigRecord.class::cast)
         .map(
             change ->
@@ -238,27 +238,24 @@ final class BrokerStore implements MetadataStore {
     }
 
     @Override
-    public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
-      lane.execute(() -> done.accept(ErrorCode.NONE, configOf(image.get().cluster(), entityPath)));
+    public void read(ConfigEntity entity, BiConsumer<ErrorCode, VersionedConfig> done) {
+      lane.execute(() -> done.accept(ErrorCode.NONE, configOf(image.get().cluster(), entity)));
     }
 
     /** Sends only the keys that differ, so that a concurrent change of others is no conflict. */
     @Override
     public void replace(
-        String entityPath,
+        ConfigEntity entity,
         VersionedConfig expected,
         Map<String, String> config,
         Runnable onConflict,
         Consumer<ErrorCode> done) {
-      boolean isTopic = entityPath.startsWith("topics/");
-      if (!isTopic && !entityPath.startsWith("brokers/")) {
+      boolean isTopic = entity.isTopic();
+      if (!isTopic && !entity.isBroker()) {
         done.accept(ErrorCode.NOT_CONTROLLER);
         return;
       }
-      String name =
-          entityPath
-              .substring(entityPath.indexOf('/') + 1)
-              .replace(BrokerConfigLayers.DEFAULT_NAME, "");
+      String name = entity.name();
       send(
           isTopic ? channels.forTopic(name) : channels.admin(),
           new IncrementalAlterConfigs.Request(
@@ -266,7 +263,7 @@ final class BrokerStore implements MetadataStore {
                   new IncrementalAlterConfigs.Request.AlterConfigsResource(
                       isTopic ? TOPIC : BROKER,
                       name,
-                      operations(entityPath, expected.config(), config))),
+                      operations(entity, expected.config(), config))),
               false),
           IncrementalAlterConfigs.Response.class,
           response -> errorOf(response.responses(), result -> result.errorCode()),
@@ -275,7 +272,7 @@ final class BrokerStore implements MetadataStore {
 
     @Override
     public void setPasswords(
-        String entityPath,
+        ConfigEntity entity,
         VersionedConfig expected,
         List<AlterUserScramCredentials.Request.ScramCredentialUpsertion> passwords,
         Runnable onConflict,
@@ -289,7 +286,7 @@ final class BrokerStore implements MetadataStore {
           error -> {
             if (error == ErrorCode.NONE && passwords.size() > 1) {
               setPasswords(
-                  entityPath, expected, passwords.subList(1, passwords.size()), onConflict, done);
+                  entity, expected, passwords.subList(1, passwords.size()), onConflict, done);
             } else {
               done.accept(error);
             }

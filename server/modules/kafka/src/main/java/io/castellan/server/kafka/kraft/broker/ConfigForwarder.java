@@ -8,7 +8,7 @@ import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigTable;
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredBrokerConfig;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
 import io.castellan.server.kafka.admin.TopicConfigValidator;
@@ -146,7 +146,7 @@ final class ConfigForwarder {
   }
 
   private Map<String, String> storedConfig(String broker) {
-    return cache.image().brokerConfig(broker.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : broker);
+    return cache.image().brokerConfig(broker);
   }
 
   private AlterConfigs.Request.Resource toStoredForm(AlterConfigs.Request.Resource valid) {
@@ -182,7 +182,7 @@ final class ConfigForwarder {
     literal
         .keySet()
         .removeIf(key -> key.startsWith(StoredBrokerConfig.PREFIX) && stored.containsKey(key));
-    BrokerStore.operations("brokers/" + valid.resourceName(), literal, stored)
+    BrokerStore.operations(ConfigEntity.broker(valid.resourceName()), literal, stored)
         .forEach(operation -> operations.put(operation.name(), operation));
     return new IncrementalAlterConfigs.Request.AlterConfigsResource(
         BROKER, valid.resourceName(), List.copyOf(operations.values()));

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.kraft.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.metadata.MetadataRecord;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.heap.StateKind;
@@ -38,17 +39,17 @@ final class ControllerConfigs extends ImageConfigs {
   }
 
   @Override
-  public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
+  public void read(ConfigEntity entity, BiConsumer<ErrorCode, VersionedConfig> done) {
     lane.execute(
         () -> {
-          VersionedConfig config = configOf(writer.latest().cluster(), entityPath);
+          VersionedConfig config = configOf(writer.latest().cluster(), entity);
           writer.afterCommit(error -> done.accept(error, config));
         });
   }
 
   @Override
   public void replace(
-      String entityPath,
+      ConfigEntity entity,
       VersionedConfig expected,
       Map<String, String> config,
       Runnable onConflict,
@@ -59,31 +60,31 @@ final class ControllerConfigs extends ImageConfigs {
             () -> {
               // Another change may have come between the handler's read and this task. The log
               // keeps no version for a config, so the contents are compared.
-              VersionedConfig current = configOf(writer.latest().cluster(), entityPath);
+              VersionedConfig current = configOf(writer.latest().cluster(), entity);
               if (!current.equals(expected)) {
                 onConflict.run();
               } else if (current.version() < 0) {
                 done.accept(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
               } else {
-                write(entityPath, current.config(), config, done);
+                write(entity, current.config(), config, done);
               }
             }));
   }
 
   private void write(
-      String path,
+      ConfigEntity entity,
       Map<String, String> before,
       Map<String, String> after,
       Consumer<ErrorCode> done) {
     Account reserved = state.open(StateKind.ACLS);
-    long growth = MetadataSize.ofConfig(path, after) - MetadataSize.ofConfig(path, before);
-    boolean isNew = before.isEmpty() && !path.startsWith("brokers/");
+    long growth = MetadataSize.growth(entity.toString(), before, after);
+    boolean isNew = before.isEmpty() && !entity.isBroker();
     if (!(isNew ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
       done.accept(ErrorCode.POLICY_VIOLATION);
       return;
     }
     reserved.add(Math.max(0, growth));
-    List<MetadataRecord> records = EntityConfigs.records(path, before, after);
+    List<MetadataRecord> records = EntityConfigs.records(entity, before, after);
     if (differs(before, after, ElectionConfig.MIN_ISR)) {
       // This comes first, so that no prefix of the log has a lower minimum together with replicas
       // that were eligible only under the old one.

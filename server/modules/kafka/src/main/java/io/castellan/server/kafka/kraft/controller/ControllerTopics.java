@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.kafka.protocol.metadata.PartitionRecord;
 import io.castellan.kafka.protocol.metadata.RemoveTopicRecord;
 import io.castellan.kafka.protocol.metadata.TopicRecord;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateBudget.Scope;
@@ -96,10 +97,10 @@ final class ControllerTopics extends ImageTopics {
     }
     Uuid id = UuidGenerator.next();
     List<MetadataRecord> records = new ArrayList<>(List.of(new TopicRecord(topic, id)));
-    String path = "topics/" + topic;
+    ConfigEntity entity = ConfigEntity.topic(topic);
     records.addAll(
         EntityConfigs.records(
-            path, image.topicConfig(topic), StoredConfigs.stored(path, config, true)));
+            entity, image.topicConfig(topic), StoredConfigs.stored(entity, config, true)));
     write(records, id, replicas, bytes, done);
   }
 

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.kraft.controller;
 
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.controller.core.MinIsrResolver;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -18,14 +18,11 @@ public record ElectionConfig(int nodeId, boolean unclean, int minIsr) {
   static final String UNCLEAN = "unclean.leader.election.enable";
   static final String MIN_ISR = "min.insync.replicas";
 
-  /** The path of the cluster-wide broker config. */
-  static final String CLUSTER = "brokers/" + BrokerConfigLayers.DEFAULT_NAME;
-
   boolean allowsUnclean(ClusterImage image, String topic) {
     return Stream.of(
             image.topicConfig(topic),
             image.brokerConfig(Integer.toString(nodeId)),
-            image.config(CLUSTER))
+            image.config(ConfigEntity.ALL_BROKERS))
         .map(config -> config.get(UNCLEAN))
         .filter(Objects::nonNull)
         .findFirst()

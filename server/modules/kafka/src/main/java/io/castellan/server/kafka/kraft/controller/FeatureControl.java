@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.metadata.MetadataRecord;
 import io.castellan.kafka.protocol.metadata.MetadataRecordType;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.NoOpRecord;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.kraft.image.EntityConfigs;
@@ -99,18 +100,19 @@ final class FeatureControl {
     List<MetadataRecord> records = new ArrayList<>();
     if (image.hasElr()) {
       Stream.concat(
-              Stream.of(ElectionConfig.CLUSTER),
-              image.cluster().configPaths().filter(path -> path.startsWith("brokers/")))
+              Stream.of(ConfigEntity.ALL_BROKERS),
+              image.cluster().configEntities().filter(ConfigEntity::isBroker))
           .distinct()
           .forEach(
-              path -> {
-                Map<String, String> after = new HashMap<>(image.cluster().config(path));
-                if (path.equals(ElectionConfig.CLUSTER)) {
+              entity -> {
+                Map<String, String> after = new HashMap<>(image.cluster().config(entity));
+                if (entity.equals(ConfigEntity.ALL_BROKERS)) {
                   after.putIfAbsent(ElectionConfig.MIN_ISR, Integer.toString(config.minIsr()));
                 } else {
                   after.remove(ElectionConfig.MIN_ISR);
                 }
-                records.addAll(EntityConfigs.records(path, image.cluster().config(path), after));
+                records.addAll(
+                    EntityConfigs.records(entity, image.cluster().config(entity), after));
               });
     }
     return records;

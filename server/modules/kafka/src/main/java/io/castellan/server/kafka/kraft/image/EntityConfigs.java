@@ -10,10 +10,8 @@ import io.castellan.kafka.protocol.metadata.RemoveUserScramCredentialRecord;
 import io.castellan.kafka.protocol.metadata.UserScramCredentialRecord;
 import io.castellan.server.auth.ScramCredential;
 import io.castellan.server.auth.ScramHash;
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.ClientQuotaEntityFilter;
-import io.castellan.server.kafka.admin.QuotaConfigPaths;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.kafka.quota.QuotaEntity;
 import java.util.ArrayList;
@@ -26,64 +24,58 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between entity configs, by their path such as {@code users/alice/clients/app}, and the
- * config, quota and SCRAM records that hold them in the metadata log.
+ * Converts between entity configs and the config, quota and SCRAM records that hold them in the
+ * metadata log.
  */
 public final class EntityConfigs {
-  private static final byte TOPIC = 2;
-  private static final byte BROKER = 4;
-  private static final byte CLIENT_METRICS = 16;
-  private static final byte GROUP = 32;
-  private static final Map<String, Byte> TYPES =
-      Map.of("topics", TOPIC, "brokers", BROKER, "client-metrics", CLIENT_METRICS, "groups", GROUP);
+  /** The resource types of a {@link ConfigRecord}. */
+  private static final Map<ConfigEntity.Type, Byte> TYPES =
+      Map.of(
+          ConfigEntity.Type.TOPIC,
+          (byte) 2,
+          ConfigEntity.Type.BROKER,
+          (byte) 4,
+          ConfigEntity.Type.CLIENT_METRICS,
+          (byte) 16,
+          ConfigEntity.Type.GROUP,
+          (byte) 32);
 
   /**
    * A change to one key of an entity's config.
    *
    * @param value null to delete the key
    */
-  public record Change(String path, String key, @Nullable String value) {}
+  public record Change(ConfigEntity entity, String key, @Nullable String value) {}
 
   private EntityConfigs() {}
 
   /**
    * Returns the records that turn one config of an entity into another.
    *
-   * @throws IllegalArgumentException if no record can hold the entity or one of the values
+   * @throws IllegalArgumentException if no record can hold one of the values
    */
   public static List<MetadataRecord> records(
-      String path, Map<String, String> before, Map<String, String> after) {
+      ConfigEntity entity, Map<String, String> before, Map<String, String> after) {
     Set<String> keys = new TreeSet<>(before.keySet());
     keys.addAll(after.keySet());
     keys.removeIf(key -> Objects.equals(before.get(key), after.get(key)));
-    return keys.stream().map(key -> record(path, key, after.get(key))).toList();
+    return keys.stream().map(key -> record(entity, key, after.get(key))).toList();
   }
 
-  private static MetadataRecord record(String path, String key, @Nullable String value) {
-    int slash = path.indexOf('/');
-    Byte type = TYPES.get(path.substring(0, Math.max(0, slash)));
-    if (type != null) {
-      String name = ConfigEntityNameSanitizer.desanitize(path.substring(slash + 1));
+  private static MetadataRecord record(ConfigEntity entity, String key, @Nullable String value) {
+    QuotaEntity quota = QuotaEntity.from(entity);
+    if (quota == null) {
       return new ConfigRecord(
-          type,
-          type == BROKER && name.equals(BrokerConfigLayers.DEFAULT_NAME) ? "" : name,
-          key,
-          value);
-    }
-    QuotaEntity entity = QuotaConfigPaths.parseEntity(path);
-    if (entity == null) {
-      throw new IllegalArgumentException("Unknown kind of config entity: " + path);
+          Objects.requireNonNull(TYPES.get(entity.type())), entity.name(), key, value);
     }
     ScramHash hash = ScramHash.forMechanismName(key);
-    String user = entity.user();
-    if (hash != null && user != null && entity.client() == null) {
-      return credential(
-          user.equals(QuotaEntity.DEFAULT) ? BrokerConfigLayers.DEFAULT_NAME : user, hash, value);
+    if (hash != null && entity.isUser()) {
+      return credential(entity.name(), hash, value);
     }
     List<ClientQuotaRecord.EntityData> parts = new ArrayList<>();
-    addPart(parts, ClientQuotaEntityFilter.USER, user);
-    addPart(parts, ClientQuotaEntityFilter.CLIENT, entity.client());
-    addPart(parts, ClientQuotaEntityFilter.IP, entity.address());
+    addPart(parts, ClientQuotaEntityFilter.USER, quota.user());
+    addPart(parts, ClientQuotaEntityFilter.CLIENT, quota.client());
+    addPart(parts, ClientQuotaEntityFilter.IP, quota.address());
     return new ClientQuotaRecord(
         parts, key, value == null ? 0 : Double.parseDouble(value), value == null);
   }
@@ -111,18 +103,13 @@ public final class EntityConfigs {
   }
 
   static Change changeOf(ConfigRecord record) {
-    String name = record.resourceName();
-    String path =
-        switch (record.resourceType()) {
-          case TOPIC -> "topics/" + name;
-          case BROKER -> "brokers/" + (name.isEmpty() ? BrokerConfigLayers.DEFAULT_NAME : name);
-          case CLIENT_METRICS -> "client-metrics/" + ConfigEntityNameSanitizer.sanitize(name);
-          case GROUP -> "groups/" + ConfigEntityNameSanitizer.sanitize(name);
-          default ->
-              throw new IllegalArgumentException(
-                  "unknown config resource type " + record.resourceType());
-        };
-    return new Change(path, record.name(), record.value());
+    for (var type : TYPES.entrySet()) {
+      if (type.getValue() == record.resourceType()) {
+        return new Change(
+            type.getKey().named(record.resourceName()), record.name(), record.value());
+      }
+    }
+    throw new IllegalArgumentException("unknown config resource type " + record.resourceType());
   }
 
   static Change changeOf(ClientQuotaRecord record) {
@@ -142,7 +129,7 @@ public final class EntityConfigs {
       throw new IllegalArgumentException("unknown quota entity type " + parts.keySet());
     }
     return new Change(
-        QuotaConfigPaths.pathOf(entity),
+        entity.configEntity(),
         record.key(),
         record.remove() ? null : quotaText(record.key(), record.value()));
   }
@@ -174,6 +161,6 @@ public final class EntityConfigs {
     if (hash == null) {
       throw new IllegalArgumentException("unknown SCRAM mechanism " + mechanism);
     }
-    return new Change(QuotaConfigPaths.pathOf(QuotaEntity.of(user, null)), hash.mechanism(), text);
+    return new Change(ConfigEntity.user(user), hash.mechanism(), text);
   }
 }

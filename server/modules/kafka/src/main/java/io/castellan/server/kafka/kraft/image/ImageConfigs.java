@@ -2,6 +2,7 @@ package io.castellan.server.kafka.kraft.image;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.store.ConfigStore;
 import java.util.List;
@@ -28,10 +29,9 @@ public abstract class ImageConfigs implements ConfigStore {
     return nodeCheck;
   }
 
-  protected static VersionedConfig configOf(ClusterImage cluster, String path) {
-    boolean missing =
-        path.startsWith("topics/") && cluster.topic(path.substring(path.indexOf('/') + 1)) == null;
-    return new VersionedConfig(cluster.config(path), missing ? -1 : 0);
+  protected static VersionedConfig configOf(ClusterImage cluster, ConfigEntity entity) {
+    boolean missing = entity.isTopic() && cluster.topic(entity.name()) == null;
+    return new VersionedConfig(cluster.config(entity), missing ? -1 : 0);
   }
 
   @Override

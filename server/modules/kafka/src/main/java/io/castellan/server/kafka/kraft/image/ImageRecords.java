@@ -33,10 +33,10 @@ public final class ImageRecords {
             image.cluster().topics().values().stream().flatMap(topic -> topic(topic, version)),
             image
                 .cluster()
-                .configPaths()
+                .configEntities()
                 .flatMap(
-                    path ->
-                        EntityConfigs.records(path, Map.of(), image.cluster().config(path))
+                    entity ->
+                        EntityConfigs.records(entity, Map.of(), image.cluster().config(entity))
                             .stream()),
             image.nextProducerId() == 0
                 ? Stream.empty()

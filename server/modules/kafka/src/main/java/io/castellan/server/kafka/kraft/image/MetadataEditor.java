@@ -25,6 +25,7 @@ import io.castellan.kafka.protocol.metadata.UnregisterBrokerRecord;
 import io.castellan.kafka.protocol.metadata.UnregisterControllerRecord;
 import io.castellan.kafka.protocol.metadata.UserScramCredentialRecord;
 import io.castellan.kafka.protocol.metadata.ZkMigrationStateRecord;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.metadata.ShardedImmutableMap;
@@ -45,7 +46,7 @@ public final class MetadataEditor {
   private final TopicEditor topics;
   private final AclImage.Editor acls;
   private final ShardedImmutableMap.Editor<String, DelegationToken> tokens;
-  private final Map<String, Map<String, String>> configs = new HashMap<>();
+  private final Map<ConfigEntity, Map<String, String>> configs = new HashMap<>();
   private Map<Integer, RegisterBrokerRecord> brokers;
   private Map<Integer, RegisterControllerRecord> controllers;
   private @Nullable Map<String, Integer> features;
@@ -75,7 +76,8 @@ public final class MetadataEditor {
       case TOPIC -> topics.add((TopicRecord) record);
       case REMOVE_TOPIC ->
           configs.put(
-              "topics/" + topics.remove(((RemoveTopicRecord) record).topicId()), new HashMap<>());
+              ConfigEntity.topic(topics.remove(((RemoveTopicRecord) record).topicId())),
+              new HashMap<>());
       case PARTITION -> topics.put((PartitionRecord) record);
       case PARTITION_CHANGE -> topics.change((PartitionChangeRecord) record);
       case CLEAR_ELR -> topics.clearElr(((ClearElrRecord) record).topicName());
@@ -121,7 +123,7 @@ public final class MetadataEditor {
 
   private void configure(EntityConfigs.Change change) {
     configs
-        .computeIfAbsent(change.path(), path -> new HashMap<>(base.cluster().config(path)))
+        .computeIfAbsent(change.entity(), entity -> new HashMap<>(base.cluster().config(entity)))
         .compute(change.key(), (key, old) -> change.value());
   }
 

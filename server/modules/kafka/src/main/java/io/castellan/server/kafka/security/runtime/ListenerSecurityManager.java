@@ -13,6 +13,7 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.config.dynamic.AllowedCertificateChanges;
 import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.config.dynamic.DynamicConfigPasswordCipher;
 import io.castellan.server.config.dynamic.DynamicListenerConfig;
 import io.castellan.server.config.dynamic.ListenerFallbacks;
@@ -197,7 +198,7 @@ public final class ListenerSecurityManager implements AutoCloseable {
   public CompletableFuture<Map<String, String>> readDynamicConfig(
       int brokerId, ConfigStore configStore) {
     CompletableFuture<Map<String, String>> result = new CompletableFuture<>();
-    String entity = "brokers/" + brokerId;
+    ConfigEntity entity = ConfigEntity.broker(Integer.toString(brokerId));
     configStore.read(
         entity,
         (error, stored) -> {
@@ -205,7 +206,11 @@ public final class ListenerSecurityManager implements AutoCloseable {
           if (error != ErrorCode.NONE) {
             result.completeExceptionally(
                 new IOException(
-                    "Failed to read /config/" + entity + " from ZooKeeper (" + error + ")"));
+                    "Failed to read the dynamic config of broker "
+                        + brokerId
+                        + " from ZooKeeper ("
+                        + error
+                        + ")"));
           } else if (reencrypted.equals(stored.config())) {
             result.complete(reencrypted);
           } else {

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.zk.controller;
 
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.controller.core.ControllerConfig;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;
@@ -139,7 +139,7 @@ public final class ControllerLifecycle implements ControllerElector.Listener {
       setting = image.brokerConfig(Integer.toString(localBroker.brokerId())).get(UNCLEAN_ELECTION);
     }
     if (setting == null) {
-      setting = image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).get(UNCLEAN_ELECTION);
+      setting = image.config(ConfigEntity.ALL_BROKERS).get(UNCLEAN_ELECTION);
     }
     return (setting == null || setting.isBlank())
         ? membershipConfig.config().controller().uncleanElection()

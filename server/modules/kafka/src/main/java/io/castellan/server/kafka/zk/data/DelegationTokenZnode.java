@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
 import io.castellan.server.auth.Principal;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.security.DelegationToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -43,13 +42,12 @@ public final class DelegationTokenZnode {
     return ZnodeJsonWriter.writeObject(
         json -> {
           json.writeNumberField("version", VERSION);
+          json.writeStringField("owner", ConfigPaths.sanitize(token.owner().toString()));
           json.writeStringField(
-              "owner", ConfigEntityNameSanitizer.sanitize(token.owner().toString()));
-          json.writeStringField(
-              "tokenRequester", ConfigEntityNameSanitizer.sanitize(token.requester().toString()));
+              "tokenRequester", ConfigPaths.sanitize(token.requester().toString()));
           json.writeArrayFieldStart("renewers");
           for (Principal renewer : token.renewers()) {
-            json.writeString(ConfigEntityNameSanitizer.sanitize(renewer.toString()));
+            json.writeString(ConfigPaths.sanitize(renewer.toString()));
           }
           json.writeEndArray();
           json.writeNumberField("issueTimestamp", token.issuedMs());
@@ -79,7 +77,7 @@ public final class DelegationTokenZnode {
   }
 
   private static Principal principal(String path, String sanitized) {
-    String text = ConfigEntityNameSanitizer.desanitize(sanitized);
+    String text = ConfigPaths.desanitize(sanitized);
     int colon = text.indexOf(':');
     if (colon <= 0) {
       throw new MalformedKafkaZnodeException(path, "principal: " + text + "; expected: User:name");

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,18 +26,14 @@ public final class EntityConfigZnode {
 
   public static final String IPS = "/config/ips";
 
-  /** The znode name that holds the default config for all entities of a type. */
-  public static final String DEFAULT_ENTITY = BrokerConfigLayers.DEFAULT_NAME;
-
   private EntityConfigZnode() {}
 
   public static String topicPath(String topic) {
     return TOPICS + "/" + topic;
   }
 
-  /** Returns the path of a broker's config. An empty ID means the cluster-wide default. */
-  public static String brokerPath(String brokerId) {
-    return BROKERS + "/" + (brokerId.isEmpty() ? DEFAULT_ENTITY : brokerId);
+  public static String path(ConfigEntity entity) {
+    return ROOT + "/" + ConfigPaths.of(entity);
   }
 
   public static byte[] encode(Map<String, String> config) {

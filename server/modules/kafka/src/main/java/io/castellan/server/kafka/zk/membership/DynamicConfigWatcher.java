@@ -1,9 +1,10 @@
 package io.castellan.server.kafka.zk.membership;
 
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.FeatureZnode;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
@@ -38,10 +39,6 @@ final class DynamicConfigWatcher {
 
   /** How long a change notification is kept so that every broker sees it. */
   private static final long NOTIFICATION_RETENTION_MS = TimeUnit.MINUTES.toMillis(15);
-
-  private static final String TOPICS = "topics/";
-  private static final String BROKERS = "brokers/";
-  private static final String USERS = "users/";
 
   private final RetryingZkClient znodes;
   private final KafkaClusterZnodeReader reader;
@@ -157,57 +154,36 @@ final class DynamicConfigWatcher {
             return;
           }
           seenCtimeMs.put(name, result.get().stat().ctimeMs());
-          String entity = ConfigChangeNotificationZnode.decode(path, result.get().data());
-          if (entity == null) {
+          String changed = ConfigChangeNotificationZnode.decode(path, result.get().data());
+          ConfigEntity entity = changed == null ? null : ConfigPaths.parseOrNull(changed);
+          if (changed == null || entity == null) {
             log.warn("Ignoring a config change notification in an unknown format path={}", path);
-          } else if (entity.startsWith(TOPICS)) {
-            readTopic(entity.substring(TOPICS.length()));
-          } else if (entity.startsWith(BROKERS)) {
-            readBroker(entity.substring(BROKERS.length()));
-          } else if (entity.startsWith(USERS) && entity.indexOf('/', USERS.length()) < 0) {
-            readUser(entity.substring(USERS.length()));
+          } else if (entity.isTopic() || entity.isBroker() || entity.isUser()) {
+            reader.configIfReadable(
+                EntityConfigZnode.ROOT + "/" + changed,
+                config -> onChanged(entity, changed.substring(changed.indexOf('/') + 1), config));
           } else {
-            quotaEntities.read(entity, publish);
+            quotaEntities.read(changed, publish);
           }
         });
   }
 
-  private void readTopic(String topic) {
-    reader.configIfReadable(
-        EntityConfigZnode.topicPath(topic),
-        config -> {
-          log.info("Topic config changed topic={} config={}", topic, config);
-          ClusterMetadataDelta delta = new ClusterMetadataDelta();
-          delta.putTopicConfig(topic, config);
-          publish.accept(delta);
-          onTopicConfig.accept(topic, config);
-        });
-  }
-
-  private void readBroker(String brokerId) {
-    reader.configIfReadable(
-        EntityConfigZnode.BROKERS + "/" + brokerId,
-        config -> {
-          log.info("Broker config changed broker={} keys={}", brokerId, config.keySet());
-          ClusterMetadataDelta delta = new ClusterMetadataDelta();
-          delta.putBrokerConfig(brokerId, config);
-          publish.accept(delta);
-          onBrokerConfig.run();
-        });
-  }
-
-  private void readUser(String name) {
-    reader.configIfReadable(
-        EntityConfigZnode.USERS + "/" + name,
-        config -> {
-          log.info(
-              "User config (quotas or SCRAM credentials) changed user={} keys={}",
-              name,
-              config.keySet());
-          ClusterMetadataDelta delta = new ClusterMetadataDelta();
-          delta.putUserConfig(ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config);
-          publish.accept(delta);
-        });
+  private void onChanged(ConfigEntity entity, String znode, Map<String, String> config) {
+    ClusterMetadataDelta delta = new ClusterMetadataDelta();
+    delta.putConfig(entity, config);
+    publish.accept(delta);
+    if (entity.isTopic()) {
+      log.info("Topic config changed topic={} config={}", znode, config);
+      onTopicConfig.accept(entity.name(), config);
+    } else if (entity.isBroker()) {
+      log.info("Broker config changed broker={} keys={}", znode, config.keySet());
+      onBrokerConfig.run();
+    } else {
+      log.info(
+          "User config (quotas or SCRAM credentials) changed user={} keys={}",
+          znode,
+          config.keySet());
+    }
   }
 
   /**
@@ -258,15 +234,16 @@ final class DynamicConfigWatcher {
             reader.configs(
                 EntityConfigZnode.BROKERS,
                 names,
-                delta::putBrokerConfig,
+                (name, config) -> delta.putConfig(ConfigPaths.parse("brokers/" + name), config),
                 unreadable -> {
+                  ConfigEntity broker = ConfigPaths.parse("brokers/" + unreadable);
                   // It may ask for a longer retention than server.properties does.
-                  if (image.get().brokerConfig(unreadable).isEmpty()) {
+                  if (image.get().config(broker).isEmpty()) {
                     log.error(
                         "Cannot read a dynamic broker config, so the default retention is unlimited until it is set again broker={}",
                         unreadable);
-                    delta.putBrokerConfig(
-                        unreadable, Map.of("log.retention.ms", "-1", "log.retention.bytes", "-1"));
+                    delta.putConfig(
+                        broker, Map.of("log.retention.ms", "-1", "log.retention.bytes", "-1"));
                   }
                 },
                 done));
@@ -280,9 +257,7 @@ final class DynamicConfigWatcher {
           reader.configs(
               EntityConfigZnode.USERS,
               names,
-              (name, config) ->
-                  delta.putUserConfig(
-                      ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config),
+              (name, config) -> delta.putConfig(ConfigPaths.parse("users/" + name), config),
               done);
         });
   }
@@ -294,15 +269,14 @@ final class DynamicConfigWatcher {
    */
   private void removeUsersExcept(List<String> znodeNames) {
     Set<String> deleted = new HashSet<>(image.get().userConfigs().keySet());
-    znodeNames.forEach(
-        name -> deleted.remove(ConfigEntityNameSanitizer.desanitizeQuotaEntity(name)));
+    znodeNames.forEach(name -> deleted.remove(ConfigPaths.quotaName(name)));
     ClusterMetadataDelta delta = new ClusterMetadataDelta();
     for (String user : deleted) {
       log.info(
           "Removing the quotas and SCRAM credentials of a user whose znode no longer exists"
-              + " user={}",
-          ConfigEntityNameSanitizer.sanitizeQuotaEntity(user));
-      delta.putUserConfig(user, Map.of());
+              + " entity={}",
+          ConfigEntity.user(user));
+      delta.putConfig(ConfigEntity.user(user), Map.of());
     }
     publish.accept(delta);
   }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.membership;
 
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.store.KafkaClusterZnodeReader;
 import io.castellan.server.kafka.zk.store.RetryingZkClient;
@@ -77,7 +78,7 @@ final class GroupAndTelemetryConfigWatcher {
         path -> {
           boolean matchesType = path.startsWith(type + "/");
           if (matchesType) {
-            delta.putEntityConfig(path, Map.of());
+            delta.putConfig(ConfigPaths.parse(path), Map.of());
           }
           return matchesType;
         });
@@ -86,7 +87,7 @@ final class GroupAndTelemetryConfigWatcher {
         names,
         (name, config) -> {
           loadedPaths.add(type + "/" + name);
-          delta.putEntityConfig(type + "/" + name, config);
+          delta.putConfig(ConfigPaths.parse(type + "/" + name), config);
         },
         () -> {
           log.info("Loaded dynamic configs from ZooKeeper entityType={} names={}", type, names);

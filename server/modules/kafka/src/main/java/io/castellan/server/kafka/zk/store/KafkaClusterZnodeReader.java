@@ -4,10 +4,10 @@ import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.StoredTopic;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
-import io.castellan.server.kafka.metadata.ConfigEntityNameSanitizer;
 import io.castellan.server.kafka.metadata.PartitionState;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.zk.data.BrokerZnode;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.kafka.zk.data.PartitionStateZnode;
@@ -325,9 +325,7 @@ public final class KafkaClusterZnodeReader {
             configs(
                 EntityConfigZnode.USERS,
                 namesOf(result),
-                (name, config) ->
-                    found.putUserConfig(
-                        ConfigEntityNameSanitizer.desanitizeQuotaEntity(name), config),
+                (name, config) -> found.putConfig(ConfigPaths.parse("users/" + name), config),
                 () -> done.accept(found)));
   }
 

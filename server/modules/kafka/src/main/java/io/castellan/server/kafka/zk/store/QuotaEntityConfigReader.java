@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.zk.protocol.KeeperError;
 import java.util.HashSet;
@@ -50,7 +51,7 @@ public final class QuotaEntityConfigReader {
    */
   public void readAll(ClusterMetadataDelta delta, Runnable done) {
     Set<String> before = Set.copyOf(loadedPaths);
-    before.forEach(path -> delta.putEntityConfig(path, Map.of()));
+    before.forEach(path -> delta.putConfig(ConfigPaths.parse(path), Map.of()));
     loadedPaths.clear();
     readChildren(
         "clients",
@@ -105,6 +106,6 @@ public final class QuotaEntityConfigReader {
     } else {
       loadedPaths.add(entityPath);
     }
-    delta.putEntityConfig(entityPath, config);
+    delta.putConfig(ConfigPaths.parse(entityPath), config);
   }
 }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.heap.StateKind;
@@ -8,6 +9,7 @@ import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.metadata.MetadataSize;
 import io.castellan.server.kafka.store.ConfigStore;
 import io.castellan.server.kafka.zk.data.ConfigChangeNotificationZnode;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.kafka.zk.data.MalformedKafkaZnodeException;
 import io.castellan.server.zkclient.ZkOperationResult;
@@ -67,8 +69,8 @@ public final class ZkConfigStore implements ConfigStore {
   }
 
   @Override
-  public void read(String entityPath, BiConsumer<ErrorCode, VersionedConfig> done) {
-    String path = EntityConfigZnode.ROOT + "/" + entityPath;
+  public void read(ConfigEntity entity, BiConsumer<ErrorCode, VersionedConfig> done) {
+    String path = EntityConfigZnode.path(entity);
     VersionedConfig empty = new VersionedConfig(Map.of(), NO_ZNODE);
     lane.execute(
         () ->
@@ -101,18 +103,16 @@ public final class ZkConfigStore implements ConfigStore {
 
   @Override
   public void replace(
-      String entityPath,
+      ConfigEntity entity,
       VersionedConfig expected,
       Map<String, String> config,
       Runnable onConflict,
       Consumer<ErrorCode> done) {
-    long growth =
-        MetadataSize.ofConfig(entityPath, config)
-            - MetadataSize.ofConfig(entityPath, expected.config());
+    long growth = MetadataSize.growth(entity.toString(), expected.config(), config);
     Account reserved = state.open(StateKind.ACLS);
     Replacement replacement =
         new Replacement(
-            entityPath,
+            ConfigPaths.of(entity),
             expected,
             EntityConfigZnode.encode(config),
             () -> {
@@ -123,10 +123,10 @@ public final class ZkConfigStore implements ConfigStore {
               reserved.close();
               done.accept(error);
             });
-    boolean keepWhenEmpty = entityPath.startsWith("topics/") || entityPath.startsWith("brokers/");
+    boolean keepWhenEmpty = entity.isTopic() || entity.isBroker();
     lane.execute(
         () -> {
-          boolean isNew = expected.config().isEmpty() && !entityPath.startsWith("brokers/");
+          boolean isNew = expected.config().isEmpty() && !entity.isBroker();
           if (!(isNew ? reserved.admitsNew(growth) : reserved.admitsGrowth(growth))) {
             done.accept(ErrorCode.POLICY_VIOLATION);
             return;

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.controller.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.metadata.BrokerImage;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.ClusterMetadataDelta;
@@ -33,9 +34,9 @@ class MinIsrResolverTest {
 
   @Test
   void dynamicConfigsOverrideStaticValues() {
-    configs.putBrokerConfig("<default>", Map.of("min.insync.replicas", "3"));
+    configs.putConfig(ConfigEntity.ALL_BROKERS, Map.of("min.insync.replicas", "3"));
     assertEquals(3, resolve(MIN_ISR_2, MIN_ISR_1));
-    configs.putBrokerConfig("1", Map.of("min.insync.replicas", "2"));
+    configs.putConfig(ConfigEntity.broker("1"), Map.of("min.insync.replicas", "2"));
     assertEquals(2, resolve(MIN_ISR_2, MIN_ISR_1));
     configs.putTopicConfig("t", Map.of("min.insync.replicas", "4"));
     assertEquals(4, resolve(MIN_ISR_2, MIN_ISR_1));

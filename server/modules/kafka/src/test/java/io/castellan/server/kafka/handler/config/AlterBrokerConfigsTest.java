@@ -9,7 +9,7 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.AlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
-import io.castellan.server.config.dynamic.BrokerConfigLayers;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.handler.KafkaHandlerTestHarness;
 import io.castellan.server.kafka.zk.controller.RegisteredBrokerFixture;
 import io.castellan.server.kafka.zk.store.ZkConfigStore;
@@ -132,23 +132,18 @@ final class AlterBrokerConfigsTest {
   private void store(Map<String, String> settings) throws Exception {
     CompletableFuture<ErrorCode> written = new CompletableFuture<>();
     ZkConfigStore admin = fixture.lifecycle().store().configs();
-    String path = "brokers/" + BrokerConfigLayers.DEFAULT_NAME;
+    ConfigEntity entity = ConfigEntity.ALL_BROKERS;
     admin.read(
-        path,
+        entity,
         (error, stored) ->
             admin.replace(
-                path, stored, settings, () -> written.complete(error), written::complete));
+                entity, stored, settings, () -> written.complete(error), written::complete));
     assertEquals(ErrorCode.NONE, written.get(60, TimeUnit.SECONDS));
-    fixture.awaitImage(
-        image -> image.brokerConfig(BrokerConfigLayers.DEFAULT_NAME).equals(settings));
+    fixture.awaitImage(image -> image.config(ConfigEntity.ALL_BROKERS).equals(settings));
   }
 
   private Map<String, String> stored() {
-    return fixture
-        .lifecycle()
-        .metadataCache()
-        .image()
-        .brokerConfig(BrokerConfigLayers.DEFAULT_NAME);
+    return fixture.lifecycle().metadataCache().image().config(ConfigEntity.ALL_BROKERS);
   }
 
   private String replace(Map<String, String> settings) throws Exception {

@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.message.BrokerHeartbeat;
 import io.castellan.kafka.protocol.message.BrokerRegistration;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
@@ -26,6 +27,7 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.raft.RaftClient;
 import io.castellan.server.kafka.raft.core.VoterSet;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
 import java.lang.reflect.Proxy;
@@ -215,10 +217,12 @@ final class ControllerFixture {
   }
 
   ErrorCode configure(String path, Map<String, String> config) {
+    ConfigEntity entity = ConfigPaths.parse(path);
     return call(
         done ->
             configs.read(
-                path, (error, stored) -> configs.replace(path, stored, config, () -> {}, done)));
+                entity,
+                (error, stored) -> configs.replace(entity, stored, config, () -> {}, done)));
   }
 
   KafkaAdminApiError setLevel(String feature, int level, int upgradeType) {

@@ -18,6 +18,7 @@ import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -264,9 +265,10 @@ class ControllerTest {
     ControllerFixture old = withBrokers(MetadataVersion.V4_0_IV3);
     old.configure("brokers/1", Map.of("min.insync.replicas", "3"));
     assertEquals(ErrorCode.NONE, old.setLevel("eligible.leader.replicas.version", 1, 1).code());
-    assertEquals(Map.of(), old.image().cluster().config("brokers/1"));
+    assertEquals(Map.of(), old.image().cluster().config(ConfigPaths.parse("brokers/1")));
     assertEquals(
-        Map.of("min.insync.replicas", "1"), old.image().cluster().config("brokers/<default>"));
+        Map.of("min.insync.replicas", "1"),
+        old.image().cluster().config(ConfigPaths.parse("brokers/<default>")));
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.ReplicaStateChangeApplier;
 import io.castellan.server.kafka.store.ConfigStore;
+import io.castellan.server.kafka.zk.data.ConfigPaths;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
@@ -143,7 +144,10 @@ public abstract class BrokerMembershipTestBase {
   public static ConfigStore.VersionedConfig readConfig(ZkBrokerLifecycle broker, String entityPath)
       throws Exception {
     CompletableFuture<ConfigStore.VersionedConfig> read = new CompletableFuture<>();
-    broker.store().configs().read(entityPath, (error, stored) -> read.complete(stored));
+    broker
+        .store()
+        .configs()
+        .read(ConfigPaths.parse(entityPath), (error, stored) -> read.complete(stored));
     return read.get(10, TimeUnit.SECONDS);
   }
 
@@ -167,7 +171,7 @@ public abstract class BrokerMembershipTestBase {
         .store()
         .configs()
         .replace(
-            entityPath,
+            ConfigPaths.parse(entityPath),
             expected,
             settings,
             () -> done.complete("overtaken"),

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.FeatureRange;
@@ -225,7 +226,7 @@ final class KafkaZnodeFormatsTest {
     assertEquals(apacheJson, text(EntityConfigZnode.encode(config)));
     assertEquals(config, EntityConfigZnode.decode("/x", bytes(apacheJson)));
     assertTrue(EntityConfigZnode.decode("/x", null).isEmpty());
-    assertEquals("/config/brokers/<default>", EntityConfigZnode.brokerPath(""));
+    assertEquals("/config/brokers/<default>", EntityConfigZnode.path(ConfigEntity.ALL_BROKERS));
   }
 
   @Test
@@ -372,5 +373,31 @@ final class KafkaZnodeFormatsTest {
 
   private static String text(byte[] bytes) {
     return new String(bytes, StandardCharsets.UTF_8);
+  }
+
+  @Test
+  void configPathsEncodeNames() {
+    Map.of(
+            "users/<default>",
+            ConfigEntity.user(ConfigEntity.DEFAULT),
+            "users/%3Cdefault%3E",
+            ConfigEntity.user("<default>"),
+            "users/a%2Fclients%2Fb",
+            ConfigEntity.user("a/clients/b"),
+            "users/%2A%20%2B%25/clients/<default>",
+            new ConfigEntity(ConfigEntity.Type.USER, "* +%", ConfigEntity.DEFAULT),
+            "ips/%3A%3A1",
+            ConfigEntity.Type.IP.named("::1"),
+            "groups/<default>",
+            ConfigEntity.Type.GROUP.named("<default>"),
+            "brokers/<default>",
+            ConfigEntity.ALL_BROKERS)
+        .forEach(
+            (path, entity) -> {
+              assertEquals(path, ConfigPaths.of(entity));
+              assertEquals(entity, ConfigPaths.parse(path));
+            });
+    List.of("topics", "brokers/", "users/a/b", "other/a")
+        .forEach(path -> assertNull(ConfigPaths.parseOrNull(path)));
   }
 }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.auth.Principal;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.security.DelegationToken;
@@ -203,6 +204,6 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     put("/config/brokers/<default>", "{");
     ClusterImage image = imageAfterSessionExpiry(broker);
 
-    assertEquals("-1", image.brokerConfig("<default>").get("log.retention.ms"));
+    assertEquals("-1", image.config(ConfigEntity.ALL_BROKERS).get("log.retention.ms"));
   }
 }

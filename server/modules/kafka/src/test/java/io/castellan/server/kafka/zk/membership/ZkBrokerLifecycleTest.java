@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.interbroker.InterBrokerClientFactory;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
@@ -199,7 +200,7 @@ final class ZkBrokerLifecycleTest extends BrokerMembershipTestBase {
     put("/config/brokers/<default>", "{\"version\":1,\"config\":{\"x\":\"y\"}}");
     createSequential(
         "/config/changes/config_change_", "{\"version\":2,\"entity_path\":\"brokers/<default>\"}");
-    awaitImage(broker, current -> "y".equals(current.brokerConfig("<default>").get("x")));
+    awaitImage(broker, current -> "y".equals(current.config(ConfigEntity.ALL_BROKERS).get("x")));
   }
 
   /**
