@@ -33,15 +33,15 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
-    <netty.version>4.2.18.Final</netty.version>
-    <jctools.version>4.0.5</jctools.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <jctools.version>4.0.7</jctools.version>
     <!-- 1.6 rejects frames that Apache Kafka accepts and logs may hold: pre-1.0 formats and empty compressed blocks. -->
     <zstd-jni.version>1.5.7-28</zstd-jni.version>
-    <snappy-java.version>1.1.10.8</snappy-java.version>
-    <lz4-java.version>1.14.1</lz4-java.version>
+    <snappy-java.version>1.1.10.12</snappy-java.version>
+    <lz4-java.version>1.16.0</lz4-java.version>
     <mapdb.version>3.1.0</mapdb.version>
     <mapdb.eclipse-collections.version>10.4.0</mapdb.eclipse-collections.version>
-    <mapdb.guava.version>33.4.0-jre</mapdb.guava.version>
+    <mapdb.guava.version>33.8.0-jre</mapdb.guava.version>
     <mapdb.elsa.version>3.0.0-M5</mapdb.elsa.version>
     <!-- For MapDB and Wire. -->
     <kotlin.version>2.2.20</kotlin.version>
@@ -51,16 +51,16 @@
     <okio.version>3.18.2</okio.version>
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <cel.version>0.15.0</cel.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.7</aws-sdk.version>
     <jose4j.version>0.9.7</jose4j.version>
     <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <logback.version>1.5.38</logback.version>
     <jackson.version>2.21.9</jackson.version>
     <jackson-annotations.version>2.21</jackson-annotations.version>
     <jte.version>3.2.5</jte.version>
-    <htmx.version>2.0.8</htmx.version>
+    <htmx.version>2.0.10</htmx.version>
     <uplot.version>1.6.30</uplot.version>
     <angus-mail.version>2.0.5</angus-mail.version>
     <jakarta.mail.version>2.1.5</jakarta.mail.version>
