@@ -42,6 +42,15 @@
       <fileMode>0755</fileMode>
       <directoryMode>0755</directoryMode>
     </fileSet>
+    <!-- A file set, because Maven skips the CycloneDX plug-in in offline mode. -->
+    <fileSet>
+      <directory>${dist.directory}</directory>
+      <outputDirectory>.</outputDirectory>
+      <includes>
+        <include>castellan.cdx.json</include>
+      </includes>
+      <fileMode>0644</fileMode>
+    </fileSet>
     <!-- Entries for the remaining directories, which tar would otherwise create with the umask of the user who unpacks. -->
     <fileSet>
       <directory>${project.basedir}/src/dist</directory>

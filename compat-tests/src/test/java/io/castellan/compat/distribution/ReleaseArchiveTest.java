@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
@@ -31,7 +33,7 @@ class ReleaseArchiveTest {
   @TempDir Path directory;
 
   @Test
-  void noticesListExactlyTheShippedLibraries() throws Exception {
+  void noticesAndBillOfMaterialsListExactlyTheShippedLibraries() throws Exception {
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       Set<String> shipped = new TreeSet<>();
       for (String lib : List.of("lib", "lib/resolver")) {
@@ -47,6 +49,17 @@ class ReleaseArchiveTest {
           .forEach(library -> listed.add(library.group(1) + "-" + library.group(2)));
 
       assertEquals(shipped, listed);
+
+      Set<String> inBom = new TreeSet<>(Set.of("castellan-server"));
+      for (JsonNode library :
+          new ObjectMapper()
+              .readTree(archive.home().resolve("castellan.cdx.json").toFile())
+              .get("components")) {
+        if (!library.get("group").asText().equals("io.castellan")) {
+          inBom.add(library.get("name").asText() + "-" + library.get("version").asText());
+        }
+      }
+      assertEquals(shipped, inBom);
     }
   }
 
