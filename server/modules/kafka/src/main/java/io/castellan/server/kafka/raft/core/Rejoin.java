@@ -38,6 +38,10 @@ final class Rejoin {
 
   private final RaftNode node;
   private final Set<Integer> answered = new HashSet<>();
+
+  /** The voters whose first epoch query has ended, with a response or without. */
+  private final Set<Integer> queried = new HashSet<>();
+
   private final Map<Integer, Long> askMs = new HashMap<>();
   private final Map<Integer, OffsetAndEpoch> logEnds = new HashMap<>();
 
@@ -108,9 +112,11 @@ final class Rejoin {
   }
 
   private boolean hasHeardAll() {
-    return node.isVoter()
-        && !isSoleVoter()
-        && node.otherVoters().stream().allMatch(voter -> logEnds.containsKey(voter.id()));
+    return node.isVoter() && !isSoleVoter() && hasAllVoters(logEnds.keySet());
+  }
+
+  private boolean hasAllVoters(Set<Integer> ids) {
+    return node.otherVoters().stream().allMatch(voter -> ids.contains(voter.id()));
   }
 
   /** Like {@link #mayVoteFor}, for another node's request, whose epoch this node has adopted. */
@@ -174,6 +180,7 @@ final class Rejoin {
   void onCaughtUp(ReplicaKey fetchedAs) {
     caughtUp = true;
     if (!fetchedAs.equals(ANONYMOUS)) {
+      skipForgottenEpochs();
       finish();
     }
   }
@@ -191,13 +198,11 @@ final class Rejoin {
     // A majority that included this node leaves out at most size - majority of the others. More
     // answers than that include one of its members, whose epoch RaftNode.send has adopted. The
     // second bound keeps the number within reach for a sole voter, which has nobody to ask.
-    if (!node.isVoter()
-        || answers > Math.min(voters.size() - voters.majority(), voters.size() - 2)) {
+    boolean overlaps = answers > Math.min(voters.size() - voters.majority(), voters.size() - 2);
+    // The rest get one chance to respond, which saves the election of skipForgottenEpochs.
+    if (!node.isVoter() || (overlaps && hasAllVoters(queried))) {
       if (loss == DataLoss.VOTE || !node.isVoter()) {
-        if (node.isVoter() && node.election().leaderId() == LeaderAndEpoch.NONE) {
-          // It may have voted in this epoch, but in no later one.
-          node.observe(new LeaderAndEpoch(LeaderAndEpoch.NONE, node.epoch() + 1), Map.of());
-        }
+        skipForgottenEpochs();
         finish();
       }
       confirmed = true;
@@ -213,6 +218,28 @@ final class Rejoin {
       }
     }
     return nextMs;
+  }
+
+  /**
+   * Moves past the epochs in which this node could cast a second vote.
+   *
+   * <p>If it has heard all voters, it has voted in no epoch after the current one, and an epoch
+   * with a known leader takes no votes. Otherwise a silent voter may be a candidate that holds this
+   * node's vote, in an epoch that nobody else has seen. That is at most the next one, because a
+   * node stands only from an epoch that a majority has reached, as a pre-vote or a leader shows.
+   * Apache Kafka 3 has no pre-votes, and so no such bound.
+   *
+   * <p>Skipping that epoch costs an election. Merely abstaining in it would not survive a restart.
+   */
+  private void skipForgottenEpochs() {
+    if (!node.isVoter()) {
+      return;
+    }
+    boolean heardAll = forgottenEpoch >= 0 || hasAllVoters(answered);
+    if (!heardAll || node.election().leaderId() == LeaderAndEpoch.NONE) {
+      node.observe(
+          new LeaderAndEpoch(LeaderAndEpoch.NONE, node.epoch() + (heardAll ? 1 : 2)), Map.of());
+    }
   }
 
   /**
@@ -256,11 +283,15 @@ final class Rejoin {
 
   private void ask(Voter voter) {
     askMs.put(voter.id(), RaftNode.NEVER);
+    if (!voter.endpoints().containsKey(node.config.listener())) {
+      queried.add(voter.id()); // Nothing is sent, so the handler never runs.
+    }
     node.send(
         voter,
         epochQuery(),
         response -> {
           askMs.put(voter.id(), node.nowMs + node.config.fetchWaitMs());
+          queried.add(voter.id());
           if (response.leader().epoch() >= 0 && response.error() != ErrorCode.INVALID_REQUEST) {
             answered.add(voter.id());
           }

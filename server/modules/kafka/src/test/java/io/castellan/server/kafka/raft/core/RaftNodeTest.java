@@ -14,6 +14,8 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.raft.core.SimulatedQuorum.Member;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** Single stories of a quorum on a network without random faults. Times are virtual. */
 class RaftNodeTest {
@@ -380,5 +382,60 @@ class RaftNodeTest {
           QuorumException.class,
           assertThrows(AssertionError.class, () -> quorum.sim.runFor(1000)).getCause());
     }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"VOTE", "LOG"})
+  void aForgottenVoteThatOnlyTheCandidateKnowsIsNotCastAgain(DataLoss loss) {
+    quorum = new SimulatedQuorum(1, 5, 5, false);
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    List<Member> others = quorum.members.values().stream().filter(m -> m.id != leader.id).toList();
+    Member candidate = others.get(0);
+    Member rival = others.get(1);
+    Member forgetful = others.get(2);
+    Member late = others.get(3);
+
+    // The candidate gets one vote at once, and its request for the deciding one is slow.
+    quorum.rejected.addAll(
+        List.of(List.of(candidate.id, leader.id), List.of(candidate.id, rival.id)));
+    others.forEach(other -> quorum.rejected.add(List.of(other.id, candidate.id)));
+    quorum.rejected.add(List.of(leader.id, candidate.id));
+    quorum.delaysMs.put(List.of(candidate.id, late.id), 900);
+    quorum.sim.runUntil("the first vote", 2000, () -> forgetful.disk.election.epoch() > epoch);
+    assertEquals(candidate.key, forgetful.disk.election.voted());
+
+    forgetful.kill();
+    if (loss == DataLoss.LOG) {
+      forgetful.wipe(false);
+    }
+    forgetful.disk.election = ElectionState.of(0);
+    forgetful.disk.loss = loss;
+    quorum.rejected.add(List.of(candidate.id, forgetful.id));
+    forgetful.start();
+    quorum.sim.runUntil("it rejoins", 700, () -> forgetful.disk.loss == DataLoss.NONE);
+
+    // The other three elect a leader too, which must not be in the candidate's epoch.
+    for (Member member : List.of(leader, rival, forgetful)) {
+      quorum.cut.addAll(List.of(List.of(member.id, late.id), List.of(late.id, member.id)));
+    }
+    leader.run(node -> node.resign(epoch, quorum.sim.nowMs()));
+    quorum.sim.runFor(1000);
+    quorum.awaitLeader(epoch + 1, 5000);
+  }
+
+  @Test
+  void aVoterThatHearsAllOthersRejoinsWithoutAnElection() {
+    quorum = new SimulatedQuorum(1, 5, 5, false);
+    Member leader = form();
+    int epoch = leader.running().epoch();
+    Member wiped = follower(leader, 0);
+    quorum.delaysMs.put(List.of(follower(leader, 1).id, wiped.id), 900);
+    wiped.kill();
+    wiped.wipe(false);
+    wiped.start();
+    quorum.sim.runFor(5000);
+    assertEquals(DataLoss.NONE, wiped.disk.loss);
+    assertEquals(epoch, wiped.running().epoch());
   }
 }

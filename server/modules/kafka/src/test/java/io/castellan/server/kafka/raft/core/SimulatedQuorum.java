@@ -195,6 +195,9 @@ final class SimulatedQuorum {
   /** The directed links on which a firewall refuses connections. */
   final Set<List<Integer>> rejected = new HashSet<>();
 
+  /** The directed links that are slow, with their delays. */
+  final Map<List<Integer>, Integer> delaysMs = new HashMap<>();
+
   /** The probability of each fault of a message: loss, a long delay and duplication. */
   double faultRate;
 
@@ -356,7 +359,10 @@ final class SimulatedQuorum {
 
   private void transmit(int fromId, int toId, Runnable arrival) {
     if (!cut.contains(List.of(fromId, toId)) && !sim.chance(faultRate)) {
-      sim.after(sim.between(1, sim.chance(faultRate) ? MAX_DELAY_MS : 5), arrival);
+      sim.after(
+          delaysMs.getOrDefault(List.of(fromId, toId), 0)
+              + sim.between(1, sim.chance(faultRate) ? MAX_DELAY_MS : 5),
+          arrival);
     }
   }
 }
