@@ -41,6 +41,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.function.Function;
 import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
@@ -395,6 +398,23 @@ class RegistryNodeTest {
       await("the ACL", () -> alice.register("orders-value", "A").has("id"));
       assertEquals("[\"orders-value\"]", alice.get("/subjects"));
       assertEquals(403, alice.send("GET", "/schemas/ids/1", "").statusCode());
+
+      // The grant for imported files in docs/schema-registry.md. Apache Kafka 3.9 refuses the slash
+      // too.
+      Function<String, Future<Void>> grant =
+          prefix ->
+              admin
+                  .createAcls(
+                      List.of(
+                          new AclBinding(
+                              new ResourcePattern(ResourceType.TOPIC, prefix, PatternType.PREFIXED),
+                              write)))
+                  .all();
+      String slash = assertThrows(ExecutionException.class, grant.apply("shop/")::get).toString();
+      assertTrue(slash.contains("ends before the slash"), slash);
+      assertRefused(40301, "topic shop/money.proto", alice.register("shop%2Fmoney.proto", "M"));
+      grant.apply("shop").get();
+      await("the prefixed ACL", () -> alice.register("shop%2Fmoney.proto", "M").has("id"));
     }
   }
 
