@@ -30,7 +30,8 @@ public record StalledControllerOperation(
     DELETION
   }
 
-  private record Cause(Kind kind, Set<Integer> brokers) {}
+  /** What a partition is waiting for. */
+  public record Cause(Kind kind, Set<Integer> brokers) {}
 
   /**
    * Returns the controller operations that are waiting for offline brokers or log directories.
@@ -53,6 +54,11 @@ public record StalledControllerOperation(
                 .computeIfAbsent(
                     new Cause(Kind.DELETION, Set.of(stop.brokerId())), any -> new ArrayList<>())
                 .add(stop.topicPartition()));
+    return of(found);
+  }
+
+  /** Returns one operation for each cause, in a stable order. */
+  public static List<StalledControllerOperation> of(Map<Cause, List<TopicPartition>> found) {
     return found.entrySet().stream()
         .map(
             entry ->

@@ -6,6 +6,7 @@ import io.castellan.kafka.protocol.metadata.PartitionChangeRecord;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.controller.core.PartitionLeaderElection;
+import io.castellan.server.kafka.controller.core.StalledControllerOperation;
 import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.Registrations;
@@ -18,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -85,6 +87,25 @@ final class PartitionChange {
     return broker != null
         && Registrations.isActive(broker)
         && Directories.isOnline(broker, directoryOf(replica));
+  }
+
+  /**
+   * Returns the offline replicas that could lead or, if there is a leader, those that a
+   * reassignment needs.
+   */
+  StalledControllerOperation.Cause waitingFor() {
+    boolean hasLeader = before.leader() != PartitionImage.NO_LEADER;
+    Set<Integer> needed = new TreeSet<>(hasLeader ? assignment.targetReplicas() : isr);
+    if (!hasLeader) {
+      needed.addAll(before.details().eligible());
+      needed.addAll(before.details().lastKnownEligible());
+    }
+    needed.removeIf(this::isOnline);
+    return new StalledControllerOperation.Cause(
+        hasLeader
+            ? StalledControllerOperation.Kind.REASSIGNMENT
+            : StalledControllerOperation.Kind.NO_LEADER,
+        needed);
   }
 
   private Uuid directoryOf(int replica) {

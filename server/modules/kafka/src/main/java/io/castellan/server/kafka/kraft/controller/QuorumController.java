@@ -21,6 +21,7 @@ import io.castellan.server.heap.StateBudget.Scope;
 import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.controller.ActiveController;
+import io.castellan.server.kafka.controller.StalledOperationLogger;
 import io.castellan.server.kafka.kraft.image.ImageConfigs;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.membership.ControllerAccess;
@@ -39,6 +40,7 @@ import io.castellan.server.metrics.MBeanNamePrefix;
 import io.castellan.server.metrics.MetricRegistry;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import java.util.function.ObjIntConsumer;
@@ -202,6 +204,15 @@ public final class QuorumController implements ControllerAccess {
         controller.autoRebalance() ? controller.imbalanceCheckMs() : 0,
         replication::electPreferredLeaders);
     repeat(epoch, settings.log().idleIntervalMs(), () -> writer.append(List.of(new NoOpRecord())));
+    StalledOperationLogger stalls = new StalledOperationLogger();
+    repeat(
+        epoch,
+        StalledOperationLogger.CHECK_MS,
+        () ->
+            stalls.report(
+                replication.stalledOperations(),
+                writer.latest().cluster().brokers().keySet(),
+                TimeUnit.NANOSECONDS.toMillis(lane.clock().nanoTime())));
   }
 
   private void repeat(int epoch, long intervalMs, Runnable task) {

@@ -19,6 +19,7 @@ import io.castellan.server.kafka.controller.core.IsrChangeRequest;
 import io.castellan.server.kafka.controller.core.IsrChangeResult;
 import io.castellan.server.kafka.controller.core.ReassignmentError;
 import io.castellan.server.kafka.controller.core.ReassignmentRules;
+import io.castellan.server.kafka.controller.core.StalledControllerOperation;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.metadata.ClusterImage;
@@ -33,6 +34,7 @@ import io.castellan.server.kafka.txn.core.ProducerIdBlockAllocator;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -186,6 +188,24 @@ final class ReplicationControl implements ActiveController {
             partition.leader() != partition.replicas().get(0)
                 && !partition.assignment().isBeingReassigned(),
         change -> change.election(ElectionType.PREFERRED));
+  }
+
+  /**
+   * Returns the elections and reassignments that wait for offline replicas. A deletion never does.
+   */
+  List<StalledControllerOperation> stalledOperations() {
+    Map<StalledControllerOperation.Cause, List<TopicPartition>> found = new HashMap<>();
+    for (TopicPartition id :
+        partitions(
+            partition ->
+                partition.leader() == PartitionImage.NO_LEADER
+                    || partition.assignment().isBeingReassigned())) {
+      StalledControllerOperation.Cause cause = requireNonNull(change(id)).waitingFor();
+      if (!cause.brokers().isEmpty()) {
+        found.computeIfAbsent(cause, any -> new ArrayList<>()).add(id);
+      }
+    }
+    return StalledControllerOperation.of(found);
   }
 
   List<TopicPartition> ledBy(int broker) {

@@ -2,6 +2,7 @@ package io.castellan.server.kafka.zk.controller;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.StalledOperationLogger;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects.StopReplica;
 import io.castellan.server.kafka.controller.core.ControllerStateMachine;

@@ -14,6 +14,8 @@ import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.PartitionChangeRecord;
 import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
+import io.castellan.server.kafka.common.TopicPartition;
+import io.castellan.server.kafka.controller.core.StalledControllerOperation;
 import io.castellan.server.kafka.kraft.image.Directories;
 import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -23,6 +25,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -291,5 +294,26 @@ class ControllerTest {
             done -> controller.writer.write(List.of(Registrations.fencing(77, 1, true)), done)));
     assertEquals(
         ErrorCode.NONE, controller.configure("users/u", Map.of("producer_byte_rate", "1")));
+  }
+
+  @Test
+  void aLeaderlessPartitionWaitsForTheReplicasThatCouldLead() {
+    Map.of(controller, Set.of(1, 2), withBrokers(MetadataVersion.V3_5_IV2), Set.of(1))
+        .forEach(
+            (active, candidates) -> {
+              active.fence(3);
+              active.fence(2);
+              assertEquals(List.of(), active.replication.stalledOperations());
+              active.fence(1);
+              assertEquals(
+                  List.of(
+                      new StalledControllerOperation(
+                          StalledControllerOperation.Kind.NO_LEADER,
+                          candidates,
+                          List.of(new TopicPartition("t", 0)))),
+                  active.replication.stalledOperations());
+              active.start(1, true);
+              assertEquals(List.of(), active.replication.stalledOperations());
+            });
   }
 }

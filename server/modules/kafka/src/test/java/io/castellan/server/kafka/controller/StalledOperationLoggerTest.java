@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.zk.controller;
+package io.castellan.server.kafka.controller;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.zk.controller;
+package io.castellan.server.kafka.controller;
 
 import io.castellan.server.kafka.controller.core.StalledControllerOperation;
 import io.castellan.server.logging.Audience;
@@ -10,11 +10,11 @@ import org.slf4j.LoggerFactory;
 /**
  * Logs the operations that the controller cannot finish, each with a suggested remedy. They are
  * logged again whenever the set of stalled operations changes, and otherwise every few minutes.
- * Owned by the controller lane.
+ * Owned by the controller's lane.
  */
-final class StalledOperationLogger {
+public final class StalledOperationLogger {
   /** The interval at which {@link #report} should be called. */
-  static final long CHECK_MS = 5_000;
+  public static final long CHECK_MS = 5_000;
 
   static final long REPEAT_MS = 300_000;
 
@@ -25,7 +25,8 @@ final class StalledOperationLogger {
   private List<StalledControllerOperation> reported = List.of();
   private long reportedAtMs;
 
-  void report(List<StalledControllerOperation> stalls, Set<Integer> liveBrokers, long nowMs) {
+  public void report(
+      List<StalledControllerOperation> stalls, Set<Integer> liveBrokers, long nowMs) {
     if (stalls.equals(reported) && (stalls.isEmpty() || nowMs - reportedAtMs < REPEAT_MS)) {
       return;
     }
@@ -61,7 +62,7 @@ final class StalledOperationLogger {
           Audience.pick(
               "Partitions have no leader, because their in-sync replicas are on brokers that are down"
                   + " or whose logs are offline. Start those brokers; one that lost its data needs its"
-                  + " old broker.id. If another replica is online, kafka-leader-election.sh"
+                  + " old broker.id or node.id. If another replica is online, kafka-leader-election.sh"
                   + " --election-type unclean elects it and may lose records",
               "Queues or definitions have no leader, because the nodes with their latest data are down or lack their disks. A majority of the replicas elects one by itself. If this lasts, start the nodes that rabbitmqctl cluster_status misses. If they are lost for good, run rabbitmqctl force_recovery, which lists what would be given up");
       case REASSIGNMENT ->
