@@ -4,6 +4,7 @@ import static com.tngtech.archunit.base.DescribedPredicate.describe;
 import static com.tngtech.archunit.base.DescribedPredicate.not;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.simpleName;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
@@ -134,7 +135,8 @@ class ArchitectureTest {
   }
 
   static Stream<Rule> rules() {
-    return Stream.of(layerRules(), coreRules(), threadRules()).flatMap(List::stream);
+    return Stream.of(layerRules(), plumbingRules(), coreRules(), threadRules())
+        .flatMap(List::stream);
   }
 
   private static List<Rule> layerRules() {
@@ -407,6 +409,41 @@ class ArchitectureTest {
                 .resideInAPackage("java.util.concurrent.locks.."),
             "server.kafka.log",
             "java.util.concurrent.locks.Lock lock;"));
+  }
+
+  /** Returns the rules that keep a server from bringing a second copy of what all of them share. */
+  private static List<Rule> plumbingRules() {
+    String messages = "io.castellan.kafka.protocol.message.";
+    return List.of(
+        // Raft asks for a new voter's features.
+        onlyCreatedIn(
+            "BrokerClient negotiates API versions",
+            messages + "ApiVersions\\$Request",
+            in("server.kafkaclient").or(simpleName("RequestEncoder")),
+            "new " + messages + "ApiVersions.Request(null, null, null, 0)"),
+        // Replicas fetch as replicas, and the training run imitates the newest Java client.
+        onlyCreatedIn(
+            "TopicCalls reads and writes topics",
+            messages + "(Produce|Fetch|ListOffsets)\\$Request",
+            in("server.kafkaclient", "server.kafka.replication.fetcher")
+                .or(simpleName("RequestEncoder"))
+                .or(simpleName("ClassArchiveKafkaWorkload")),
+            "new " + messages + "Produce.Request(null, (short) 0, 0, null)"));
+  }
+
+  private static Rule onlyCreatedIn(
+      String reason, String typeRegex, DescribedPredicate<JavaClass> owners, String violation) {
+    return new Rule(
+        reason,
+        noClasses()
+            .that(in("server").and(not(owners)))
+            .should()
+            .callConstructorWhere(
+                describe(
+                    "creates " + typeRegex,
+                    call -> call.getTargetOwner().getName().matches(typeRegex))),
+        "server.amqp",
+        "Object value = " + violation + ";");
   }
 
   private static Rule forbid(String reason, String from, String to) {

@@ -86,6 +86,15 @@ class SourceTreeHygieneTest {
   }
 
   @Test
+  void onlyRetryBackoffDoublesABackoff() {
+    Pattern doubling =
+        Pattern.compile(
+            "(?i)2L? \\* (backoff|retry|pause|delay)Ms|(backoff|retry|pause|delay)_?Ms(\\(\\))? (<<|\\*=? 2\\b)");
+    assertTrue(doubling.matcher("backoffMs = Math.min(2 * backoffMs, MAX);").find());
+    assertEquals(List.of(), linesWith(doubling, SourceTreeHygieneTest::isMainCode));
+  }
+
+  @Test
   void hasNoMachineSpecificPaths() {
     Pattern machinePath =
         Pattern.compile("/wo" + "rk/|\\.\\./sha" + "red/|/ro" + "ot/|bri" + "ef\\.md");

@@ -5,6 +5,7 @@ import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.RetryBackoff;
 import io.castellan.server.kafka.raft.core.RaftResponse.Flag;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
@@ -208,8 +209,9 @@ final class Fetcher {
       // The connection broke. A new one shows at once whether the process is gone.
       return;
     }
-    long pauseMs =
-        (long) config.retryBackoffMs() << Math.min(failures / FAILURES_PER_DOUBLING, MAX_DOUBLINGS);
+    long firstMs = config.retryBackoffMs();
+    var backoff = new RetryBackoff(firstMs, firstMs << MAX_DOUBLINGS);
+    long pauseMs = backoff.delayMs(1 + failures / FAILURES_PER_DOUBLING);
     retryMs = node.nowMs + pauseMs;
     if (attempt.toLeader) {
       // Ask the others for at least as long as the leader has just kept this node waiting.
