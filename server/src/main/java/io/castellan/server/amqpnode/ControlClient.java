@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.amqp.node.NodeException;
 import io.castellan.server.amqp.node.NodeHttp;
+import io.castellan.server.http.HttpTarget;
 import io.castellan.server.lane.BoundedWorkerPool;
 import java.io.IOException;
 import java.net.Socket;
@@ -68,7 +69,7 @@ final class ControlClient implements AutoCloseable {
 
   /** Has a node carry out a command about another one. Moving replicas can take any time. */
   JsonNode command(String node, String command, String subject) throws IOException {
-    return call(node, "POST", "/node/" + command + "?node=" + NodeHttp.encode(subject), 0);
+    return call(node, "POST", "/node/" + command + "?node=" + HttpTarget.encode(subject), 0);
   }
 
   /** Has a member give a node a new id in its cluster. */
@@ -78,7 +79,7 @@ final class ControlClient implements AutoCloseable {
 
   /** Tells a node that the caller's cluster counts it as a member. */
   void expect(String node, NodeDirectory.Identity caller) throws IOException {
-    String query = "node=" + NodeHttp.encode(caller.node()) + "&cluster=" + caller.cluster();
+    String query = "node=" + HttpTarget.encode(caller.node()) + "&cluster=" + caller.cluster();
     call(node, "POST", "/node/expect?" + query, STATUS_TIMEOUT_MS);
   }
 

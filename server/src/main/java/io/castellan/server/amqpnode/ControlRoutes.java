@@ -7,6 +7,8 @@ import io.castellan.server.amqp.node.NodeRegistry;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpRequestHandler;
+import io.castellan.server.http.HttpRouter;
+import io.castellan.server.http.HttpTarget;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.CastellanVersion;
@@ -37,6 +39,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
   private final ControlClient peers;
   private final InetSocketAddress clusterAddress;
   private final Runnable stopNode;
+  private final HttpRouter<HttpRequestHandler> router = new HttpRouter<>();
   private final long startedMs = Clock.SYSTEM.monotonicMs();
 
   /** Answers at once, however many commands are waiting for other nodes. */
@@ -46,7 +49,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
 
   /** A command that has no result. */
   private interface Command {
-    void run() throws Exception;
+    void run(HttpCall call) throws Exception;
   }
 
   ControlRoutes(
@@ -58,6 +61,34 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
     this.peers = peers;
     this.clusterAddress = clusterAddress;
     this.stopNode = stopNode;
+    add("GET", "ping", call -> answer(queries, call, () -> Map.of("node", name())));
+    add("GET", "status", call -> answer(queries, call, this::status));
+    add("GET", "plugins", call -> answer(queries, call, this::plugins));
+    add("PUT", "plugins", call -> answer(commands, call, this::applyPlugins));
+    add("GET", "cluster_status", call -> answer(commands, call, this::clusterStatus));
+    add("POST", "stop", this::stop);
+    add("POST", "stop_app", command(call -> control.stopApp()));
+    add("POST", "start_app", command(call -> control.startApp()));
+    add("POST", "reset", command(call -> control.reset(flag(call, "force"))));
+    add(
+        "POST",
+        "join_cluster",
+        call ->
+            answer(commands, call, () -> Map.of("already_member", !control.join(subject(call)))));
+    add(
+        "POST",
+        "expect",
+        command(call -> control.store().onExpected(subject(call), call.parameter("cluster"))));
+    add("POST", "admit", call -> answer(commands, call, () -> control.admit(subject(call))));
+    add("POST", "forget_cluster_node", command(this::forget));
+    add(
+        "POST",
+        "force_recovery",
+        call -> answer(commands, call, () -> control.forceRecovery(flag(call, "accept"))));
+  }
+
+  private void add(String method, String name, HttpRequestHandler handler) {
+    router.add(method, "/node/" + name, handler);
   }
 
   @Override
@@ -67,31 +98,15 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
       app.management().handleAsAdmin(call);
       return;
     }
-    long pid = ProcessHandle.current().pid();
-    switch (call.method() + " " + call.path()) {
-      case "GET /node/ping" -> answer(queries, call, () -> Map.of("node", name()));
-      case "GET /node/status" -> answer(queries, call, this::status);
-      case "GET /node/plugins" -> answer(queries, call, this::plugins);
-      case "PUT /node/plugins" -> answer(commands, call, this::applyPlugins);
-      case "GET /node/cluster_status" -> answer(commands, call, this::clusterStatus);
-      case "POST /node/stop" -> {
-        // Not on a thread of this class, because stopping waits for those.
-        call.onEnd(() -> BlockingTaskThreadPools.bulk().execute(stopNode));
-        answer(queries, call, () -> Map.of("pid", pid));
-      }
-      case "POST /node/stop_app" -> run(call, control::stopApp);
-      case "POST /node/start_app" -> run(call, control::startApp);
-      case "POST /node/reset" -> run(call, () -> control.reset(flag(call, "force")));
-      case "POST /node/join_cluster" ->
-          answer(commands, call, () -> Map.of("already_member", !control.join(subject(call))));
-      case "POST /node/expect" ->
-          run(call, () -> control.store().onExpected(subject(call), call.parameter("cluster")));
-      case "POST /node/admit" -> answer(commands, call, () -> control.admit(subject(call)));
-      case "POST /node/forget_cluster_node" -> run(call, () -> forget(call));
-      case "POST /node/force_recovery" ->
-          answer(commands, call, () -> control.forceRecovery(flag(call, "accept")));
-      default -> run(call, () -> refuse(call));
-    }
+    HttpRequestHandler route =
+        router.find(call.method(), HttpTarget.parse(call.uri()).segments()).route();
+    (route == null ? command(this::refuse) : route).handle(call);
+  }
+
+  private void stop(HttpCall call) {
+    // Not on a thread of this class, because stopping waits for those.
+    call.onEnd(() -> BlockingTaskThreadPools.bulk().execute(stopNode));
+    answer(queries, call, () -> Map.of("pid", ProcessHandle.current().pid()));
   }
 
   private void forget(HttpCall call) throws IOException, InterruptedException {
@@ -220,14 +235,15 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
         "stopped", before.stream().filter(plugin -> !after.contains(plugin)).toList());
   }
 
-  private void run(HttpCall call, Command command) {
-    answer(
-        commands,
-        call,
-        () -> {
-          command.run();
-          return Map.of();
-        });
+  private HttpRequestHandler command(Command command) {
+    return call ->
+        answer(
+            commands,
+            call,
+            () -> {
+              command.run(call);
+              return Map.of();
+            });
   }
 
   private static void answer(BoundedWorkerPool pool, HttpCall call, Callable<Object> route) {

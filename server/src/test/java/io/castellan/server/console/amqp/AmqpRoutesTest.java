@@ -21,7 +21,8 @@ import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.common.AmqpName;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.UrlBuilder;
-import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.server.http.HttpTarget;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -197,7 +198,7 @@ class AmqpRoutesTest {
     for (String page : List.of(queue, "/amqp/connections", ConnectionPageRoutes.url(name))) {
       assertEscaped(browser.get(page));
     }
-    browser.get("/amqp/connections/channels").expect(200).expectText(UrlBuilder.encode(name));
+    browser.get("/amqp/connections/channels").expect(200).expectText(HttpTarget.encode(name));
     admin.api("DELETE", "/amqp/connections", Map.of("name", name)).expect(200);
     await(() -> !worker.isOpen());
   }
@@ -385,7 +386,7 @@ class AmqpRoutesTest {
 
       WebConsoleTestClient script = secured.clientOf("admin");
       script.get("/api/v1/amqp/queues").expect(401);
-      script.withHeader("AMQP-Authorization", BlockingHttpClient.basic("guest:guest"));
+      script.withHeader("AMQP-Authorization", AuthorizationHeader.basic("guest:guest"));
       send(script, "POST", "/amqp/queues", Map.of("name", "scripted")).expect(200);
       send(script, "DELETE", "/amqp/queues", Map.of("name", "scripted")).expect(200);
     }

@@ -7,7 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.http.HttpTarget;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
@@ -169,7 +169,7 @@ class HistoryRoutesTest {
 
   @Test
   void lagOmitsTopicsAndGroupsThatTheViewerMayNotDescribe() {
-    String ofGroup = "lag?group=" + UrlBuilder.encode(GROUP);
+    String ofGroup = "lag?group=" + HttpTarget.encode(GROUP);
     WebConsoleTestClient alice = node.clientOf("alice");
 
     assertEquals(Map.of("Total", 47.0, "orders", 7.0, "payroll", 40.0), latest(superUser, ofGroup));

@@ -14,7 +14,7 @@ import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.ApiJson;
-import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.AuthorizationHeader;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -321,7 +321,7 @@ class DecodedRecordsTest {
           .expectText("data-lasting=\"true\"");
       client.get("/api/v1/schemas").expect(503);
       client.api("/topics/orders");
-      assertEquals(List.of(BlockingHttpClient.basic("user:pass")), authorizations);
+      assertEquals(List.of(AuthorizationHeader.basic("user:pass")), authorizations);
     } finally {
       hung.stop(0);
     }

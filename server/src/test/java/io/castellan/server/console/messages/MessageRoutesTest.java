@@ -10,7 +10,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.http.HttpTarget;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -284,7 +284,7 @@ class MessageRoutesTest {
         .expect(200);
 
     for (String path :
-        List.of("", "/0/0", "/0/0?view=hex", "?value=" + UrlBuilder.encode(markup))) {
+        List.of("", "/0/0", "/0/0?view=hex", "?value=" + HttpTarget.encode(markup))) {
       String page =
           console.get("/topics/markup/messages" + path).expect(200).expectText("&lt;img").body();
       // Check for the whole injected string. Angle brackets alone are harmless inside a quoted HTML

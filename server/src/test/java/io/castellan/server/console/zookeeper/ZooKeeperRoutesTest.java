@@ -16,7 +16,7 @@ import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
 import io.castellan.server.console.client.ZnodeSubtreeDeleter;
 import io.castellan.server.console.common.LocalServerStatusProvider;
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.http.HttpTarget;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ class ZooKeeperRoutesTest {
   @Test
   void htmlInZnodeNamesAndDataIsEscaped() throws Exception {
     create("/<img src=x>", "<script>alert(1)</script>".getBytes(UTF_8));
-    String path = UrlBuilder.encode("/<img src=x>");
+    String path = HttpTarget.encode("/<img src=x>");
 
     for (String page :
         List.of("/zookeeper", "/zookeeper?path=" + path, "/zookeeper/edit?path=" + path)) {

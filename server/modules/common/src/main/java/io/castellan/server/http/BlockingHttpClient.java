@@ -29,7 +29,6 @@ import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -156,7 +155,7 @@ public final class BlockingHttpClient implements AutoCloseable {
         request(
             method, proxied && !url.secure() ? url + url.target() : url.target(), url.authority());
     if (url.userInfo() != null) {
-      request.headers().set("Authorization", basic(url.userInfo()));
+      request.headers().set("Authorization", AuthorizationHeader.basic(url.userInfo()));
     }
     request.headers().set("Connection", "close");
     headers.forEach(request.headers()::set);
@@ -165,12 +164,6 @@ public final class BlockingHttpClient implements AutoCloseable {
       request.headers().set("Content-Length", request.content().readableBytes());
     }
     return exchange(socket, request);
-  }
-
-  /** Returns the Authorization header for {@code user:password}. */
-  public static String basic(String credentials) {
-    return "Basic "
-        + Base64.getEncoder().encodeToString(credentials.getBytes(StandardCharsets.UTF_8));
   }
 
   private static FullHttpRequest request(HttpMethod method, String target, String host) {

@@ -1,6 +1,9 @@
 package io.castellan.server.http;
 
+import io.netty.util.NetUtil;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,4 +45,10 @@ public interface HttpApi {
    * @throws IOException if the server is not running or does not respond in time
    */
   Response call(Request request) throws IOException;
+
+  /** Parses a client's IP address. An unknown one becomes the wildcard, which is not loopback. */
+  static InetAddress clientAddress(@Nullable String text) {
+    InetAddress parsed = text == null ? null : NetUtil.createInetAddressFromIpAddressString(text);
+    return parsed == null ? new InetSocketAddress(0).getAddress() : parsed;
+  }
 }

@@ -30,10 +30,7 @@ public final class HttpCall {
   HttpCall(HttpConnection connection, HttpRequest request) {
     this.connection = connection;
     this.request = request;
-    // By default Netty also splits parameters at a semicolon, which would turn the znode path /a;b
-    // into /a.
-    QueryStringDecoder uri =
-        QueryStringDecoder.builder().semicolonIsNormalChar(true).build(request.uri());
+    QueryStringDecoder uri = HttpTarget.decoder().build(request.uri());
     this.path = uri.path();
     this.query = uri.parameters();
   }
@@ -136,8 +133,12 @@ public final class HttpCall {
 
   /** Returns whether a body follows the request's headers. */
   public boolean hasBody() {
-    return HttpUtil.isTransferEncodingChunked(request)
-        || HttpUtil.getContentLength(request, 0L) > 0;
+    return HttpUtil.isTransferEncodingChunked(request) || contentLength() > 0;
+  }
+
+  /** Returns the declared length of the body, or 0 if there is none. */
+  public long contentLength() {
+    return HttpUtil.getContentLength(request, 0L);
   }
 
   /** Streams the request body to a consumer. The caller responds after the body has ended. */

@@ -17,10 +17,10 @@ import io.castellan.server.console.schemas.SchemaRoutes;
 import io.castellan.server.console.topics.TopicGuard;
 import io.castellan.server.console.topics.TopicRoutes;
 import io.castellan.server.console.web.Authenticator;
+import io.castellan.server.console.web.ConsoleRoutes;
 import io.castellan.server.console.web.Mount;
 import io.castellan.server.console.web.RequestDispatcher;
 import io.castellan.server.console.web.RouteTable;
-import io.castellan.server.console.web.Router;
 import io.castellan.server.console.zookeeper.ZooKeeperRoutes;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lifecycle.Closer;
@@ -73,7 +73,7 @@ final class ConsoleApplication implements AutoCloseable {
   }
 
   /** The overview and its charts come first, because most visits start there. */
-  private Router router() {
+  private ConsoleRoutes router() {
     List<Consumer<RouteTable>> sections = new ArrayList<>();
     if (!cluster.isAmqpOnly()) {
       sections.addAll(kafkaSections());
@@ -84,7 +84,7 @@ final class ConsoleApplication implements AutoCloseable {
     if (cluster.hasAmqp()) {
       sections.add(routes -> AmqpRoutes.addTo(routes, cluster));
     }
-    return new Router(sections);
+    return new ConsoleRoutes(sections);
   }
 
   private List<Consumer<RouteTable>> kafkaSections() {

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.CookieManager;
@@ -127,7 +127,7 @@ public final class WebConsoleTestClient {
     Matcher token = CSRF_FIELD.matcher(get(page).expect(200).body());
     assertTrue(token.find(), page + " has no form");
     StringJoiner form = new StringJoiner("&").add("_csrf=" + token.group(1));
-    fields.forEach((name, value) -> form.add(name + "=" + UrlBuilder.encode(value)));
+    fields.forEach((name, value) -> form.add(name + "=" + HttpTarget.encode(value)));
     return send("POST", action, "application/x-www-form-urlencoded", form.toString());
   }
 

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.amqp.node.NodeException;
 import io.castellan.server.amqp.node.NodeHttp;
 import io.castellan.server.amqp.node.NodeHttp.Response;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -42,7 +43,7 @@ final class NodeClient {
         // The path would be that of another resource.
         throw Failure.badArgument("A name cannot be empty");
       }
-      path.append('/').append(NodeHttp.encode(name));
+      path.append('/').append(HttpTarget.encode(name));
     }
     return path.toString();
   }

@@ -5,8 +5,8 @@ import static io.castellan.server.amqp.ctl.CliCommand.ctl;
 import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.amqp.node.NodeHttp;
 import io.castellan.server.amqp.node.NodeHttp.Response;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -221,7 +221,7 @@ final class NodeCommands {
     } else if (s.args().has("ram")) {
       s.banner("Note: --ram is ignored. Every node stores its data on disk");
     }
-    JsonNode joined = s.client().post("/node/join_cluster?node=" + NodeHttp.encode(other));
+    JsonNode joined = s.client().post("/node/join_cluster?node=" + HttpTarget.encode(other));
     if (joined.path("already_member").asBoolean()) {
       s.message("The node is already a member of this cluster");
     }
@@ -233,7 +233,7 @@ final class NodeCommands {
     s.client()
         .post(
             "/node/forget_cluster_node?node="
-                + NodeHttp.encode(other)
+                + HttpTarget.encode(other)
                 + (s.args().has("offline") ? "&offline=true" : ""));
     Response recovery = s.client().send("POST", "/node/force_recovery", "");
     if (recovery.isSuccess() && !NodeClient.body(recovery).isEmpty()) {

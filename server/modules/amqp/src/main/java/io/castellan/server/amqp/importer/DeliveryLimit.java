@@ -7,7 +7,7 @@ import io.castellan.amqp.protocol.ConfirmMethod;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.importer.Subscription.Delivery;
-import io.castellan.server.amqp.node.NodeHttp;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,8 +25,8 @@ record DeliveryLimit(ImportEndpoint source, SourceQueue queue, long limit, Summa
   static DeliveryLimit of(ImportEndpoint source, SourceQueue queue, Summary summary)
       throws IOException {
     ImportApiClient api = new ImportApiClient(source);
-    String vhost = NodeHttp.encode(queue.vhost());
-    JsonNode fields = api.get("queues/" + vhost + "/" + NodeHttp.encode(queue.name()));
+    String vhost = HttpTarget.encode(queue.vhost());
+    JsonNode fields = api.get("queues/" + vhost + "/" + HttpTarget.encode(queue.name()));
     List<JsonNode> limits =
         new ArrayList<>(
             List.of(

@@ -1,8 +1,8 @@
 package io.castellan.server.amqp.importer;
 
-import io.castellan.server.amqp.node.NodeHttp;
 import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.http.HttpTarget;
 import io.castellan.server.logging.LogMessageEscaper;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -58,7 +58,7 @@ public final class ImportTool {
         throw new IOException("RabbitMQ has no vhost '" + vhost + "'");
       }
     }
-    new ImportApiClient(target).get("users/" + NodeHttp.encode(target.user()));
+    new ImportApiClient(target).get("users/" + HttpTarget.encode(target.user()));
     if (AmqpLink.serverProperties(target).get(MessageMove.RESTORE_QUEUE) == null) {
       throw new IOException(
           "The server at " + target.amqp() + " is not Castellan. Check --to and --to-amqp");

@@ -8,7 +8,7 @@ import io.castellan.amqp.protocol.ConfirmMethod;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.QueueMethod;
-import io.castellan.server.amqp.node.NodeHttp;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashSet;
@@ -298,7 +298,7 @@ final class MessageMove {
     if (!grantedVhosts.contains(queue.vhost())) {
       targetApi.send(
           "PUT",
-          "permissions/" + NodeHttp.encode(queue.vhost()) + "/" + USER,
+          "permissions/" + HttpTarget.encode(queue.vhost()) + "/" + USER,
           JSON.createObjectNode().put("configure", "").put("write", ".*").put("read", ".*"));
       grantedVhosts.add(queue.vhost());
     }

@@ -1,7 +1,7 @@
 package io.castellan.server.amqp.importer;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.amqp.node.NodeHttp;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -65,7 +65,7 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
       api.get(kind + "?" + query).forEach(items::add);
     }
     for (String vhost : options.vhosts) {
-      api.get(kind + "/" + NodeHttp.encode(vhost) + "?" + query).forEach(items::add);
+      api.get(kind + "/" + HttpTarget.encode(vhost) + "?" + query).forEach(items::add);
     }
     return items;
   }

@@ -38,11 +38,11 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
   private static final int MAX_PROPERTY_BYTES = 120 << 10;
 
   void addTo(Routes routes) {
-    routes.add("POST exchanges/:vhost/:name/publish", MEMBER, this::publish);
-    routes.add("POST queues/:vhost/:name/get", MEMBER, request -> withRoom(request, this::get));
-    routes.add("GET queues/:vhost/:name/peek", MEMBER, request -> withRoom(request, this::peek));
+    routes.add("POST exchanges/{vhost}/{name}/publish", MEMBER, this::publish);
+    routes.add("POST queues/{vhost}/{name}/get", MEMBER, request -> withRoom(request, this::get));
+    routes.add("GET queues/{vhost}/{name}/peek", MEMBER, request -> withRoom(request, this::peek));
     routes.add(
-        "POST queues/:vhost/:name/redrive", MEMBER, request -> withRoom(request, this::redrive));
+        "POST queues/{vhost}/{name}/redrive", MEMBER, request -> withRoom(request, this::redrive));
   }
 
   private ManagementResponse publish(ManagementRequest request) {

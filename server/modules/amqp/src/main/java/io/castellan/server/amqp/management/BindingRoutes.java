@@ -25,28 +25,28 @@ import org.jspecify.annotations.Nullable;
 
 /** Bindings, including the one from the default exchange to each queue. */
 record BindingRoutes(Broker broker) {
-  private static final String PAIR = "bindings/:vhost/e/:source/:type/:destination";
+  private static final String PAIR = "bindings/{vhost}/e/{source}/{type}/{destination}";
   private static final int HASH_BYTES = 6;
 
   void addTo(Routes routes) {
     routes.add(
-        "GET bindings bindings/:vhost",
+        "GET bindings bindings/{vhost}",
         MEMBER,
         request -> list(request, Stream.concat(implicit(request), request.all(Binding.class))));
     routes.add(
-        "GET queues/:vhost/:name/bindings",
+        "GET queues/{vhost}/{name}/bindings",
         MEMBER,
         request -> list(request, to(Queue.key(request.vhost(), request.path("name")))));
     routes.add(
-        "GET exchanges/:vhost/:name/bindings/destination",
+        "GET exchanges/{vhost}/{name}/bindings/destination",
         MEMBER,
         request -> list(request, to(exchange(request))));
-    routes.add("GET exchanges/:vhost/:name/bindings/source", MEMBER, this::listFrom);
+    routes.add("GET exchanges/{vhost}/{name}/bindings/source", MEMBER, this::listFrom);
     routes.add("GET " + PAIR, MEMBER, request -> list(request, between(request)));
     routes.add("POST " + PAIR, MEMBER, this::create);
     routes.add(
-        "GET " + PAIR + "/:key", MEMBER, request -> Listing.one(request, render(find(request))));
-    routes.add("DELETE " + PAIR + "/:key", MEMBER, this::delete);
+        "GET " + PAIR + "/{key}", MEMBER, request -> Listing.one(request, render(find(request))));
+    routes.add("DELETE " + PAIR + "/{key}", MEMBER, this::delete);
   }
 
   private static ManagementResponse list(ManagementRequest request, Stream<Binding> bindings) {

@@ -94,33 +94,33 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
 
   void addTo(Routes routes) {
     routes.add(
-        "GET connections vhosts/:vhost/connections",
+        "GET connections vhosts/{vhost}/connections",
         VIEWER,
         request ->
             Listing.of(
                 request, visible(request), ConnectionInfo::name, connections(request, false)));
     routes.add(
-        "GET connections/:name",
+        "GET connections/{name}",
         ANYONE,
         request ->
             Listing.one(
                 request, connections(request, true).apply(find(request, request.path("name")))));
-    routes.add("DELETE connections/:name", ANYONE, this::close);
-    routes.add("GET connections/username/:user", ANYONE, this::listOfUser);
+    routes.add("DELETE connections/{name}", ANYONE, this::close);
+    routes.add("GET connections/username/{user}", ANYONE, this::listOfUser);
     routes.add(
-        "DELETE connections/username/:user",
+        "DELETE connections/username/{user}",
         ANYONE,
         request -> close(request, new NodeReporter.Filter("", request.path("user"), "")));
     routes.add(
-        "GET connections/:name/channels",
+        "GET connections/{name}/channels",
         ANYONE,
         request -> listChannels(request, List.of(find(request, request.path("name")))));
     routes.add(
-        "GET channels vhosts/:vhost/channels",
+        "GET channels vhosts/{vhost}/channels",
         VIEWER,
         request -> listChannels(request, visible(request)));
-    routes.add("GET channels/:name", ANYONE, this::getChannel);
-    routes.add("GET consumers consumers/:vhost", MEMBER, this::listConsumers);
+    routes.add("GET channels/{name}", ANYONE, this::getChannel);
+    routes.add("GET consumers consumers/{vhost}", MEMBER, this::listConsumers);
   }
 
   private List<ConnectionInfo> ask(ManagementRequest request, String user) {

@@ -15,7 +15,7 @@ import java.util.function.Function;
 record ExchangeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   void addTo(Routes routes) {
     routes.add(
-        "GET exchanges exchanges/:vhost",
+        "GET exchanges exchanges/{vhost}",
         MEMBER,
         request ->
             Listing.of(
@@ -24,11 +24,11 @@ record ExchangeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
                 Exchange::name,
                 renderer(request, false)));
     routes.add(
-        "GET exchanges/:vhost/:name",
+        "GET exchanges/{vhost}/{name}",
         MEMBER,
         request -> Listing.one(request, renderer(request, true).apply(find(request))));
-    routes.add("PUT exchanges/:vhost/:name", MEMBER, this::put);
-    routes.add("DELETE exchanges/:vhost/:name", MEMBER, this::delete);
+    routes.add("PUT exchanges/{vhost}/{name}", MEMBER, this::put);
+    routes.add("DELETE exchanges/{vhost}/{name}", MEMBER, this::delete);
   }
 
   /** Returns the exchange that a path names. */

@@ -52,7 +52,7 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
           "http/prometheus");
 
   void addTo(Routes routes) {
-    routes.add("GET aliveness-test/:vhost", MEMBER, this::aliveness);
+    routes.add("GET aliveness-test/{vhost}", MEMBER, this::aliveness);
     add(
         routes,
         "alarms",
@@ -71,10 +71,10 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
     }
     add(routes, "ready-to-serve-clients", request -> ready());
     add(routes, "below-node-connection-limit", request -> belowLimit());
-    add(routes, "port-listener/:port", this::port);
-    add(routes, "protocol-listener/:protocols", this::protocols);
+    add(routes, "port-listener/{port}", this::port);
+    add(routes, "protocol-listener/{protocols}", this::protocols);
     add(routes, "node-is-quorum-critical", this::quorumCritical);
-    add(routes, "certificate-expiration/:within/:unit", this::certificates);
+    add(routes, "certificate-expiration/{within}/{unit}", this::certificates);
   }
 
   private static void add(Routes routes, String check, Routes.Handler handler) {

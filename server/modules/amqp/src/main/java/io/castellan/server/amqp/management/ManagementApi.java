@@ -23,11 +23,11 @@ final class ManagementApi {
     new AmqpMessageRoutes(broker, reporter).addTo(routes);
     new ConnectionRoutes(broker, survey, history).addTo(routes);
     routes.add(
-        "GET definitions definitions/:vhost all-configuration",
+        "GET definitions definitions/{vhost} all-configuration",
         ADMIN,
         request -> DefinitionExporter.export(broker, request));
     routes.add(
-        "POST definitions definitions/:vhost all-configuration",
+        "POST definitions definitions/{vhost} all-configuration",
         ADMIN,
         request -> DefinitionImporter.post(broker, request));
   }

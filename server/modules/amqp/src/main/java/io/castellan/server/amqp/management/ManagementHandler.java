@@ -7,14 +7,12 @@ import io.castellan.server.amqp.connection.Login;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.LostRecords;
 import io.castellan.server.amqp.definition.Passwords;
+import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BufferedHttpBody;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.lane.BoundedWorkerPool;
-import io.netty.util.NetUtil;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.util.Base64;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
@@ -32,14 +30,10 @@ final class ManagementHandler implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ManagementHandler.class);
   private static final String JSON = "application/json";
-  private static final String BASIC = "Basic ";
   private static final Set<String> TAGS =
       Set.of("management", "policymaker", "monitoring", "administrator");
   private static final int THREADS = 16;
   private static final int WAITING = 1024;
-
-  /** Stands for a client whose address is not known. */
-  private static final InetAddress UNKNOWN = new InetSocketAddress(0).getAddress();
 
   private final Broker broker;
   private final NodeReporter reporter;
@@ -122,15 +116,13 @@ final class ManagementHandler implements AutoCloseable {
   }
 
   private ManagementUser authenticate(String authorization, @Nullable String client) {
-    String[] credentials = credentials(authorization);
-    InetAddress parsed =
-        client == null ? null : NetUtil.createInetAddressFromIpAddressString(client);
-    InetAddress address = parsed == null ? UNKNOWN : parsed;
-    User user = broker.definitions().user(credentials[0]);
-    if (user == null || credentials.length < 2 || !Passwords.matches(user, credentials[1])) {
+    AuthorizationHeader.Basic login = AuthorizationHeader.parseBasic(authorization);
+    InetAddress address = HttpApi.clientAddress(client);
+    User user = login == null ? null : broker.definitions().user(login.user());
+    if (login == null || user == null || !Passwords.matches(user, login.password())) {
       log.warn(
           "Refused a management request because the credentials are wrong user={} client={}",
-          credentials[0],
+          login == null ? "" : login.user(),
           client);
       throw new ApiException(401, "not_authorized", "Not_Authorized");
     } else if (broker.definitions().areLoginsLocked()) {
@@ -143,22 +135,9 @@ final class ManagementHandler implements AutoCloseable {
     return new ManagementUser(user, address);
   }
 
-  private static String[] credentials(String authorization) {
-    try {
-      String encoded =
-          authorization.regionMatches(true, 0, BASIC, 0, BASIC.length())
-              ? authorization.substring(BASIC.length())
-              : "";
-      return new String(Base64.getDecoder().decode(encoded.strip()), UTF_8).split(":", 2);
-    } catch (IllegalArgumentException e) {
-      return new String[] {""};
-    }
-  }
-
   private void receive(HttpCall call, String target, ManagementUser caller) {
     int maxBytes = broker.config().maxHttpBodySize();
-    String length = call.header("Content-Length");
-    if (length != null && Long.parseLong(length) > maxBytes) {
+    if (call.contentLength() > maxBytes) {
       refuse(call, ApiException.badRequest("Exceeded HTTP request body size limit"));
       return;
     }

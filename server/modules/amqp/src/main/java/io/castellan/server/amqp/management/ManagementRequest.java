@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.management;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
@@ -9,9 +8,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.broker.Access;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
-import io.netty.handler.codec.http.QueryStringDecoder;
+import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
-import java.net.URLDecoder;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -25,11 +23,10 @@ final class ManagementRequest {
   private final Definitions definitions;
   private final ManagementUser caller;
   private final String method;
-  private final QueryStringDecoder target;
+  private final HttpTarget target;
   private final Function<String, @Nullable String> headers;
   private final byte[] body;
   private final Map<String, String> variables = new HashMap<>();
-  private final Map<String, List<String>> query;
 
   ManagementRequest(
       Definitions definitions,
@@ -41,13 +38,12 @@ final class ManagementRequest {
     this.definitions = definitions;
     this.caller = caller;
     this.method = method.equals("HEAD") ? "GET" : method;
-    this.target = QueryStringDecoder.builder().semicolonIsNormalChar(true).build(target);
     this.headers = headers;
     this.body = body;
     try {
-      query = this.target.parameters();
+      this.target = HttpTarget.parse(target);
     } catch (IllegalArgumentException e) {
-      throw ApiException.badRequest("The query is not percent-encoded");
+      throw ApiException.badRequest("The URL is not percent-encoded");
     }
   }
 
@@ -59,16 +55,8 @@ final class ManagementRequest {
     return method;
   }
 
-  /** Returns the decoded segments of the path, without the leading slash. */
   List<String> segments() {
-    try {
-      return Stream.of(target.rawPath().split("/"))
-          .skip(1)
-          .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), UTF_8))
-          .toList();
-    } catch (IllegalArgumentException e) {
-      throw ApiException.badRequest("The path is not percent-encoded");
-    }
+    return target.segments();
   }
 
   void bind(String variable, String value) {
@@ -112,7 +100,7 @@ final class ManagementRequest {
 
   /** Returns a parameter of the query, or an empty string. */
   String query(String name) {
-    return query.getOrDefault(name, List.of("")).get(0);
+    return target.query().getOrDefault(name, List.of("")).get(0);
   }
 
   boolean isSet(String name) {

@@ -37,7 +37,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
         request -> ManagementResponse.ok(ManagementJson.of(Broker.RABBITMQ_VERSION)));
     routes.add("GET nodes", MONITOR, request -> Listing.of(request, nodes()));
     routes.add(
-        "GET nodes/:name",
+        "GET nodes/{name}",
         MONITOR,
         request ->
             Listing.one(

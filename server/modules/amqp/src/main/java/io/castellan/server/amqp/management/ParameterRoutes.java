@@ -36,8 +36,8 @@ final class ParameterRoutes {
   void addTo(Routes routes) {
     routes.add("GET node/settings", ADMIN, this::get);
     routes.add("PUT node/settings", ADMIN, this::put);
-    routes.add("PUT node/alarms/:resource", ADMIN, request -> force(request, true));
-    routes.add("DELETE node/alarms/:resource", ADMIN, request -> force(request, false));
+    routes.add("PUT node/alarms/{resource}", ADMIN, request -> force(request, true));
+    routes.add("DELETE node/alarms/{resource}", ADMIN, request -> force(request, false));
   }
 
   private synchronized ManagementResponse get(ManagementRequest request) {

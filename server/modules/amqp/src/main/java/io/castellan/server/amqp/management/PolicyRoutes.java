@@ -25,24 +25,24 @@ record PolicyRoutes(Broker broker) {
     addPolicies(routes, "operator-policies", true, ADMIN);
 
     routes.add(
-        "GET parameters parameters/:component parameters/:component/:vhost",
+        "GET parameters parameters/{component} parameters/{component}/{vhost}",
         POLICYMAKER,
         request -> Listing.of(request, parameters(request)));
     routes.add(
-        "GET parameters/:component/:vhost/:name",
+        "GET parameters/{component}/{vhost}/{name}",
         POLICYMAKER,
         request ->
             Listing.one(
                 request, parameters(request).findAny().orElseThrow(ApiException::notFound)));
-    routes.add("PUT parameters/:component/:vhost/:name", POLICYMAKER, this::putParameter);
-    routes.add("DELETE parameters/:component/:vhost/:name", ADMIN, this::deleteParameter);
+    routes.add("PUT parameters/{component}/{vhost}/{name}", POLICYMAKER, this::putParameter);
+    routes.add("DELETE parameters/{component}/{vhost}/{name}", ADMIN, this::deleteParameter);
 
     routes.add(
         "GET global-parameters",
         POLICYMAKER,
         request -> Listing.of(request, DefinitionViews.globalParameters(broker)));
     routes.add(
-        "GET global-parameters/:name",
+        "GET global-parameters/{name}",
         POLICYMAKER,
         request ->
             Listing.one(
@@ -52,7 +52,7 @@ record PolicyRoutes(Broker broker) {
                     .findAny()
                     .orElseThrow(ApiException::notFound)));
     routes.add(
-        "PUT global-parameters/:name",
+        "PUT global-parameters/{name}",
         POLICYMAKER,
         request ->
             Changes.put(
@@ -60,7 +60,7 @@ record PolicyRoutes(Broker broker) {
                 DefinitionParser.globalParameter(
                     request.body().with("name", globalName(request)))));
     routes.add(
-        "DELETE global-parameters/:name",
+        "DELETE global-parameters/{name}",
         POLICYMAKER,
         request -> Changes.delete(broker, Parameter.key("", "", globalName(request))));
     routes.add(
@@ -78,31 +78,33 @@ record PolicyRoutes(Broker broker) {
                     DefinitionViews.CLUSTER_NAME,
                     ManagementJson.of(request.body().text("name")).toString())));
 
-    routes.add("GET vhost-limits vhost-limits/:vhost", VIEWER, this::listVhostLimits);
+    routes.add("GET vhost-limits vhost-limits/{vhost}", VIEWER, this::listVhostLimits);
     routes.add(
-        "PUT vhost-limits/:vhost/:name", ADMIN, request -> setLimit(request, request.vhost(), ""));
+        "PUT vhost-limits/{vhost}/{name}",
+        ADMIN,
+        request -> setLimit(request, request.vhost(), ""));
     routes.add(
-        "DELETE vhost-limits/:vhost/:name",
+        "DELETE vhost-limits/{vhost}/{name}",
         ADMIN,
         request ->
             Changes.deleteAll(
                 broker, List.of(Limit.key(request.vhost(), "", request.path("name")))));
-    routes.add("GET user-limits user-limits/:user", ANYONE, this::listUserLimits);
+    routes.add("GET user-limits user-limits/{user}", ANYONE, this::listUserLimits);
     routes.add(
-        "PUT user-limits/:user/:name", ADMIN, request -> setLimit(request, "", user(request)));
+        "PUT user-limits/{user}/{name}", ADMIN, request -> setLimit(request, "", user(request)));
     routes.add(
-        "DELETE user-limits/:user/:name",
+        "DELETE user-limits/{user}/{name}",
         ADMIN,
         request ->
             Changes.deleteAll(broker, List.of(Limit.key("", user(request), request.path("name")))));
   }
 
   private void addPolicies(Routes routes, String path, boolean operator, Routes.Guard guard) {
-    String one = path + "/:vhost/:name";
+    String one = path + "/{vhost}/{name}";
     Function<ManagementRequest, Definition.Key> key =
         request -> Policy.key(request.vhost(), request.path("name"), operator);
     routes.add(
-        "GET " + path + " " + path + "/:vhost",
+        "GET " + path + " " + path + "/{vhost}",
         MEMBER,
         request ->
             Listing.of(

@@ -38,11 +38,11 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
           .withZone(ZoneOffset.UTC);
 
   void addTo(Routes routes) {
-    routes.add("GET queues queues/detailed queues/:vhost", MEMBER, this::list);
-    routes.add("GET queues/:vhost/:name", MEMBER, this::get);
-    routes.add("PUT queues/:vhost/:name", MEMBER, this::put);
-    routes.add("DELETE queues/:vhost/:name", MEMBER, this::delete);
-    routes.add("DELETE queues/:vhost/:name/contents", MEMBER, this::purge);
+    routes.add("GET queues queues/detailed queues/{vhost}", MEMBER, this::list);
+    routes.add("GET queues/{vhost}/{name}", MEMBER, this::get);
+    routes.add("PUT queues/{vhost}/{name}", MEMBER, this::put);
+    routes.add("DELETE queues/{vhost}/{name}", MEMBER, this::delete);
+    routes.add("DELETE queues/{vhost}/{name}/contents", MEMBER, this::purge);
   }
 
   /** Returns the queue that a path names, or null. */

@@ -1,11 +1,9 @@
 package io.castellan.server.amqp.management;
 
 import io.castellan.server.amqp.definition.Definitions;
-import java.util.ArrayList;
+import io.castellan.server.http.HttpRouter;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** The table of routes, and who may call each. */
 final class Routes {
@@ -24,16 +22,10 @@ final class Routes {
     ManagementResponse handle(ManagementRequest request);
   }
 
-  private record Route(String method, List<String> pattern, Guard guard, Handler handler) {
-    boolean matches(List<String> path) {
-      return path.size() == pattern.size()
-          && IntStream.range(0, path.size())
-              .allMatch(i -> pattern.get(i).startsWith(":") || pattern.get(i).equals(path.get(i)));
-    }
-  }
+  private record GuardedHandler(Guard guard, Handler handler) {}
 
   private final Definitions definitions;
-  private final List<Route> routes = new ArrayList<>();
+  private final HttpRouter<GuardedHandler> router = new HttpRouter<>();
 
   Routes(Definitions definitions) {
     this.definitions = definitions;
@@ -42,35 +34,25 @@ final class Routes {
   /**
    * Adds a route. Of those that match a request, the first one serves it.
    *
-   * @param route a method and its paths below /api, with spaces between them. A segment that starts
-   *     with a colon is a variable
+   * @param route a method and its paths below /api, with spaces between them
    */
   void add(String route, Guard guard, Handler handler) {
     List<String> words = List.of(route.split(" "));
     for (String path : words.subList(1, words.size())) {
-      routes.add(new Route(words.get(0), List.of(("api/" + path).split("/")), guard, handler));
+      router.add(words.get(0), ManagementHandler.ROOT + path, new GuardedHandler(guard, handler));
     }
   }
 
   ManagementResponse serve(ManagementRequest request) {
-    List<String> path = request.segments();
-    List<Route> matching = routes.stream().filter(route -> route.matches(path)).toList();
-    if (matching.isEmpty()) {
+    HttpRouter.Match<GuardedHandler> match = router.find(request.method(), request.segments());
+    if (match.route() != null) {
+      match.variables().forEach(request::bind);
+      check(match.route().guard, request);
+      return match.route().handler.handle(request);
+    } else if (match.allowed().isEmpty()) {
       throw ApiException.notFound();
     }
-    for (Route route : matching) {
-      if (route.method.equals(request.method())) {
-        for (int i = 0; i < path.size(); i++) {
-          if (route.pattern.get(i).startsWith(":")) {
-            request.bind(route.pattern.get(i).substring(1), path.get(i));
-          }
-        }
-        check(route.guard, request);
-        return route.handler.handle(request);
-      }
-    }
-    String allowed =
-        matching.stream().map(Route::method).distinct().collect(Collectors.joining(", "));
+    String allowed = String.join(", ", match.allowed());
     return new ManagementResponse(
         request.method().equals("OPTIONS") ? 200 : 405,
         Map.of("Allow", allowed.replace("GET", "HEAD, GET") + ", OPTIONS"),

@@ -33,7 +33,7 @@ record UserRoutes(Broker broker) {
                 broker,
                 request.body().require("users").tags("users").stream().map(User::key).toList()));
     routes.add(
-        "GET users/:name",
+        "GET users/{name}",
         ADMIN,
         request ->
             Listing.one(
@@ -41,11 +41,11 @@ record UserRoutes(Broker broker) {
                 DefinitionViews.user(
                     broker.definitions(),
                     ApiException.found(broker.definitions().user(request.path("name"))))));
-    routes.add("PUT users/:name", ADMIN, this::put);
-    routes.add("DELETE users/:name", ADMIN, this::delete);
-    routes.add("POST users/:name/authenticate", ADMIN, this::authenticate);
+    routes.add("PUT users/{name}", ADMIN, this::put);
+    routes.add("DELETE users/{name}", ADMIN, this::delete);
+    routes.add("POST users/{name}/authenticate", ADMIN, this::authenticate);
     routes.add(
-        "GET auth/hash_password/:password",
+        "GET auth/hash_password/{password}",
         ADMIN,
         request ->
             ManagementResponse.ok(
@@ -54,45 +54,45 @@ record UserRoutes(Broker broker) {
                     Passwords.hash(broker.config().passwordHashing(), request.path("password")))));
 
     routes.add(
-        "GET permissions vhosts/:vhost/permissions users/:user/permissions",
+        "GET permissions vhosts/{vhost}/permissions users/{user}/permissions",
         ADMIN,
         request ->
             Listing.of(
                 request,
                 granted(request, Permission.class).stream().map(DefinitionViews::permission)));
     routes.add(
-        "GET permissions/:vhost/:user",
+        "GET permissions/{vhost}/{user}",
         ADMIN,
         request ->
             Listing.one(
                 request,
                 DefinitionViews.permission(some(granted(request, Permission.class)).get(0))));
     routes.add(
-        "PUT permissions/:vhost/:user",
+        "PUT permissions/{vhost}/{user}",
         ADMIN,
         request -> grant(request, DefinitionParser::permission));
     routes.add(
-        "DELETE permissions/:vhost/:user",
+        "DELETE permissions/{vhost}/{user}",
         ADMIN,
         request -> revoke(request, granted(request, Permission.class)));
 
     routes.add(
-        "GET topic-permissions vhosts/:vhost/topic-permissions users/:user/topic-permissions",
+        "GET topic-permissions vhosts/{vhost}/topic-permissions users/{user}/topic-permissions",
         ADMIN,
         request ->
             Listing.of(request, topics(request).stream().map(DefinitionViews::topicPermission)));
     routes.add(
-        "GET topic-permissions/:vhost/:user topic-permissions/:vhost/:user/:exchange",
+        "GET topic-permissions/{vhost}/{user} topic-permissions/{vhost}/{user}/{exchange}",
         ADMIN,
         request ->
             Listing.of(
                 request, some(topics(request)).stream().map(DefinitionViews::topicPermission)));
     routes.add(
-        "PUT topic-permissions/:vhost/:user topic-permissions/:vhost/:user/:exchange",
+        "PUT topic-permissions/{vhost}/{user} topic-permissions/{vhost}/{user}/{exchange}",
         ADMIN,
         request -> grant(request, DefinitionParser::topicPermission));
     routes.add(
-        "DELETE topic-permissions/:vhost/:user topic-permissions/:vhost/:user/:exchange",
+        "DELETE topic-permissions/{vhost}/{user} topic-permissions/{vhost}/{user}/{exchange}",
         ADMIN,
         request -> revoke(request, topics(request)));
   }

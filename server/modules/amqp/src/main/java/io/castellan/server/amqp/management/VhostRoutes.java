@@ -20,12 +20,12 @@ record VhostRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
 
   void addTo(Routes routes) {
     routes.add("GET vhosts", ANYONE, this::list);
-    routes.add("GET vhosts/:name", ADMIN, this::get);
-    routes.add("PUT vhosts/:name", ADMIN, this::put);
-    routes.add("DELETE vhosts/:name", ADMIN, this::delete);
-    routes.add("POST vhosts/:name/deletion/protection", ADMIN, request -> protect(request, true));
+    routes.add("GET vhosts/{name}", ADMIN, this::get);
+    routes.add("PUT vhosts/{name}", ADMIN, this::put);
+    routes.add("DELETE vhosts/{name}", ADMIN, this::delete);
+    routes.add("POST vhosts/{name}/deletion/protection", ADMIN, request -> protect(request, true));
     routes.add(
-        "DELETE vhosts/:name/deletion/protection", ADMIN, request -> protect(request, false));
+        "DELETE vhosts/{name}/deletion/protection", ADMIN, request -> protect(request, false));
   }
 
   private ManagementResponse list(ManagementRequest request) {

@@ -8,7 +8,6 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.Socket;
-import java.net.URLEncoder;
 import java.util.Locale;
 import java.util.Map;
 
@@ -61,11 +60,6 @@ public final class NodeHttp {
     } catch (NumberFormatException | IndexOutOfBoundsException e) {
       throw new IOException("the response is not HTTP", e);
     }
-  }
-
-  /** Encodes a segment of a path, or the value of a query parameter. */
-  public static String encode(String text) {
-    return URLEncoder.encode(text, UTF_8).replace("+", "%20");
   }
 
   private static String readLine(InputStream in) throws IOException {

@@ -3,7 +3,7 @@ package io.castellan.server.auth.oauth;
 import io.castellan.server.auth.JaasSection;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.OAuthLoginSettings;
-import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.AuthorizationHeader;
 import java.io.IOException;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +61,7 @@ final class OAuthTokenRetriever implements AccessToken.Source {
               + " .client.secret");
     }
     String credentials = client.urlEncode() ? encode(id) + ":" + encode(secret) : id + ":" + secret;
-    this.authorization = BlockingHttpClient.basic(credentials);
+    this.authorization = AuthorizationHeader.basic(credentials);
     this.form =
         "grant_type=client_credentials" + (scope.isEmpty() ? "" : "&scope=" + encode(scope));
   }

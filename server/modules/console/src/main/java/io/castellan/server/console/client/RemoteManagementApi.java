@@ -1,12 +1,11 @@
 package io.castellan.server.console.client;
 
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.nio.charset.StandardCharsets;
-import java.util.Base64;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -43,8 +42,8 @@ record RemoteManagementApi(HttpUrl url) implements HttpApi {
   }
 
   private static boolean isGuest(Request request) {
-    byte[] pair = Base64.getDecoder().decode(request.authorization().substring("Basic ".length()));
-    return new String(pair, StandardCharsets.UTF_8).startsWith("guest:");
+    AuthorizationHeader.Basic login = AuthorizationHeader.parseBasic(request.authorization());
+    return login != null && login.user().equals("guest");
   }
 
   private static boolean isLoopback(@Nullable String host) throws IOException {

@@ -1,7 +1,6 @@
 package io.castellan.server.console.common;
 
-import java.net.URLEncoder;
-import java.nio.charset.StandardCharsets;
+import io.castellan.server.http.HttpTarget;
 import org.jspecify.annotations.Nullable;
 
 /** Builds links to the console's pages from names that may contain any character. */
@@ -15,7 +14,7 @@ public final class UrlBuilder {
   public static String path(Object... segments) {
     StringBuilder path = new StringBuilder();
     for (Object segment : segments) {
-      path.append('/').append(encode(segment.toString()));
+      path.append('/').append(HttpTarget.encode(segment.toString()));
     }
     return path.toString();
   }
@@ -24,11 +23,10 @@ public final class UrlBuilder {
   public static String withParameter(String url, String name, @Nullable Object value) {
     return value == null
         ? url
-        : url + (url.contains("?") ? '&' : '?') + encode(name) + '=' + encode(value.toString());
-  }
-
-  /** Percent-encodes text for a path segment, a query parameter or a cookie. */
-  public static String encode(String text) {
-    return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
+        : url
+            + (url.contains("?") ? '&' : '?')
+            + HttpTarget.encode(name)
+            + '='
+            + HttpTarget.encode(value.toString());
   }
 }

@@ -5,7 +5,7 @@ import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.common.AmqpLoginException;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.AuthorizationHeader;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +25,7 @@ record AmqpLogin(String user, String authorization) {
     }
     return new AmqpLogin(
         credentials.user(),
-        BlockingHttpClient.basic(credentials.user() + ":" + credentials.secret()));
+        AuthorizationHeader.basic(credentials.user() + ":" + credentials.secret()));
   }
 
   /** Returns null if the request has no header with AMQP credentials. */

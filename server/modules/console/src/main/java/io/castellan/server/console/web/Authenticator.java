@@ -7,10 +7,9 @@ import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.UserSession.AcceptedLogin;
-import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.security.SecureRandom;
 import java.util.Base64;
 import java.util.List;
@@ -171,23 +170,14 @@ public final class Authenticator implements AutoCloseable {
   }
 
   static Credentials parse(String header) {
-    String[] parts = header.strip().split(" +", 2);
-    if (parts.length == 2 && parts[0].equalsIgnoreCase("Bearer")) {
-      return new Credentials("", parts[1]);
+    AuthorizationHeader.Basic basic = AuthorizationHeader.parseBasic(header);
+    String token = AuthorizationHeader.parseBearer(header);
+    if (basic == null && token.isEmpty()) {
+      throw ConsoleException.unauthenticated("The Authorization header must be Basic or Bearer.");
     }
-    if (parts.length == 2 && parts[0].equalsIgnoreCase("Basic")) {
-      try {
-        String[] pair =
-            new String(Base64.getDecoder().decode(parts[1]), StandardCharsets.UTF_8).split(":", 2);
-        if (pair.length == 2) {
-          return new Credentials(pair[0], pair[1]);
-        }
-      } catch (IllegalArgumentException notBase64) {
-        // Ignore the Base64 error. The exception thrown below reports any malformed Authorization
-        // header.
-      }
-    }
-    throw ConsoleException.unauthenticated("The Authorization header must be Basic or Bearer.");
+    return basic == null
+        ? new Credentials("", token)
+        : new Credentials(basic.user(), basic.password());
   }
 
   /** Tries each enabled mechanism, because a user may have credentials for only one of them. */
@@ -209,7 +199,7 @@ public final class Authenticator implements AutoCloseable {
         session.setAuthorization(
             isToken
                 ? "Bearer " + credentials.secret()
-                : BlockingHttpClient.basic(user + ":" + credentials.secret()));
+                : AuthorizationHeader.basic(user + ":" + credentials.secret()));
         Set<String> names =
             isToken ? JwtUserNameReader.possibleNames(credentials.secret()) : Set.of(user);
         session.setLastLogin(new AcceptedLogin(mechanism, names, clock.monotonicMs()));

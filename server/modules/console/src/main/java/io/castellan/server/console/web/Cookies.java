@@ -1,6 +1,6 @@
 package io.castellan.server.console.web;
 
-import io.castellan.server.console.common.UrlBuilder;
+import io.castellan.server.http.HttpTarget;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
@@ -57,7 +57,7 @@ final class Cookies {
         text.length() > MAX_NOTICE_CHARS ? text.substring(0, MAX_NOTICE_CHARS) + "…" : text;
     return noticeName
         + "="
-        + UrlBuilder.encode(shortened)
+        + HttpTarget.encode(shortened)
         + "; Max-Age="
         + NOTICE_SECONDS
         + attributes(request);

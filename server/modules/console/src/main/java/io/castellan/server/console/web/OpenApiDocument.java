@@ -15,7 +15,7 @@ final class OpenApiDocument {
 
   private OpenApiDocument() {}
 
-  static String of(Router routes, String apiPath) {
+  static String of(ConsoleRoutes routes, String apiPath) {
     ObjectNode root = ApiJson.MAPPER.createObjectNode().put("openapi", "3.1.0");
     root.putObject("info")
         .put("title", "Castellan console API")

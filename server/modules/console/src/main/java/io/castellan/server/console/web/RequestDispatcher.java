@@ -6,6 +6,7 @@ import io.castellan.server.console.client.KafkaHostAclChecker;
 import io.castellan.server.console.common.AmqpLoginException;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.http.HttpCall;
+import io.castellan.server.http.HttpRouter;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -24,7 +25,7 @@ public final class RequestDispatcher {
   private static final String CONFIRMED_FIELD = "_confirmed";
 
   private final ConsoleConfig config;
-  private final Router routes;
+  private final ConsoleRoutes routes;
   private final Authenticator authenticator;
   private final KafkaHostAclChecker hostAclGuard;
   private final RequestOriginCheck originCheck;
@@ -49,7 +50,7 @@ public final class RequestDispatcher {
       ClusterConnectionConfig cluster,
       int port,
       Mount mount,
-      Router routes,
+      ConsoleRoutes routes,
       Authenticator authenticator,
       KafkaHostAclChecker hostAclGuard) {
     this.config = cluster.config();
@@ -146,12 +147,12 @@ public final class RequestDispatcher {
           200, OpenApiDocument.of(routes, request.prefix() + request.apiPath()));
     }
     checkHostAcls(request, session);
-    Router.Match match = routes.find(request);
+    HttpRouter.Match<Route<?>> match = routes.find(request);
     Map<String, List<String>> fields = request.fields();
-    match.pathVariables().forEach((name, value) -> fields.put(name, List.of(value)));
+    match.variables().forEach((name, value) -> fields.put(name, List.of(value)));
     return match.route() instanceof QueryRoute<?, ?> query
         ? query(request, session, query, fields)
-        : action(request, session, (ActionRoute<?>) match.route(), fields);
+        : action(request, session, (ActionRoute<?>) Objects.requireNonNull(match.route()), fields);
   }
 
   private <I extends Record, O extends Record> WebResponse query(

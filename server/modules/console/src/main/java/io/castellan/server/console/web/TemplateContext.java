@@ -140,7 +140,7 @@ public final class TemplateContext {
 
   /** Returns the path of this page, without the query. */
   public String path() {
-    return "/" + String.join("/", Route.segments(request.rawPath()));
+    return "/" + request.rawPath().replaceAll("/+", "/").replaceAll("^/|/$", "");
   }
 
   /** Returns the URL of this page. */

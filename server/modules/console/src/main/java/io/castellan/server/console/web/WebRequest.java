@@ -2,10 +2,10 @@ package io.castellan.server.console.web;
 
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.http.HttpCall;
+import io.castellan.server.http.HttpTarget;
 import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
-import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -119,11 +119,8 @@ final class WebRequest {
   /** Returns the decoded segments of the path, without the API prefix. */
   List<String> segments() {
     String path = rawPath();
-    return Route.segments(
-            path.startsWith(apiPath() + "/") ? path.substring(apiPath().length()) : path)
-        .stream()
-        .map(segment -> URLDecoder.decode(segment.replace("+", "%2B"), StandardCharsets.UTF_8))
-        .toList();
+    int start = path.startsWith(apiPath() + "/") ? apiPath().length() : 0;
+    return HttpTarget.parse(path.substring(start)).nonEmptySegments();
   }
 
   /** Returns the query parameters and the form fields. */
@@ -131,12 +128,7 @@ final class WebRequest {
     Map<String, List<String>> fields = new LinkedHashMap<>(http.parameters());
     if (hasContentType(FORM_TYPE)) {
       try {
-        fields.putAll(
-            QueryStringDecoder.builder()
-                .hasPath(false)
-                .semicolonIsNormalChar(true)
-                .build(body)
-                .parameters());
+        fields.putAll(HttpTarget.parseForm(body));
       } catch (IllegalArgumentException e) {
         throw ConsoleException.badRequest("The form data is not URL-encoded correctly.");
       }

@@ -10,13 +10,13 @@ import io.castellan.server.auth.ScramClientLogin;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.auth.SslPrincipalMapper;
 import io.castellan.server.config.SchemaRegistryConfig;
+import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.schemas.registry.api.RegistryUser;
 import io.castellan.server.schemas.registry.core.RegistryException;
 import java.net.InetAddress;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -135,22 +135,24 @@ final class Logins {
   }
 
   private @Nullable Login tryMechanism(SaslServerMechanism mechanism, String authorization) {
-    String[] parts = authorization.strip().split(" +", 2);
-    boolean bearer = parts[0].equalsIgnoreCase("Bearer") && mechanism.name().equals("OAUTHBEARER");
+    String bearer = AuthorizationHeader.parseBearer(authorization);
+    AuthorizationHeader.Basic basic = AuthorizationHeader.parseBasic(authorization);
     ScramHash hash = ScramHash.forMechanismName(mechanism.name());
-    boolean basic =
-        parts[0].equalsIgnoreCase("Basic")
-            && (hash != null || mechanism.name().equals(PlainSaslMechanism.NAME));
-    if (parts.length < 2 || !(bearer || basic)) {
+    boolean takesPassword = hash != null || mechanism.name().equals(PlainSaslMechanism.NAME);
+    boolean suits =
+        basic == null
+            ? !bearer.isEmpty() && mechanism.name().equals("OAUTHBEARER")
+            : !basic.password().isEmpty() && takesPassword;
+    if (!suits) {
       return null;
     }
     try (SaslServerExchange server = mechanism.newExchange()) {
-      if (bearer) {
-        byte[] token = ("n,,\1auth=Bearer " + parts[1] + "\1\1").getBytes(UTF_8);
+      if (basic == null) {
+        byte[] token = ("n,,\1auth=Bearer " + bearer + "\1\1").getBytes(UTF_8);
         awaitKey(mechanism.prepare(token));
         server.evaluateResponse(token);
       } else {
-        offerPassword(server, hash, new String(Base64.getDecoder().decode(parts[1]), UTF_8));
+        offerPassword(server, hash, basic);
       }
       return server.isComplete()
           ? new Login(
@@ -163,16 +165,13 @@ final class Logins {
   }
 
   private static void offerPassword(
-      SaslServerExchange server, @Nullable ScramHash hash, String credentials)
+      SaslServerExchange server, @Nullable ScramHash hash, AuthorizationHeader.Basic basic)
       throws SaslException {
-    String[] parts = credentials.split(":", 2);
-    if (parts.length < 2 || parts[1].isEmpty()) {
-      throw new SaslException("No password");
-    } else if (hash == null) {
-      server.evaluateResponse(PlainSaslMechanism.token(parts[0], parts[1]));
+    if (hash == null) {
+      server.evaluateResponse(PlainSaslMechanism.token(basic.user(), basic.password()));
       return;
     }
-    var client = new ScramClientLogin(hash, parts[0], parts[1]).newExchange("");
+    var client = new ScramClientLogin(hash, basic.user(), basic.password()).newExchange("");
     byte[] challenge = {};
     while (challenge != null && !server.isComplete()) {
       challenge = server.evaluateResponse(client.evaluateChallenge(challenge));

@@ -20,10 +20,8 @@ import io.castellan.server.schemas.registry.core.RegistryState;
 import io.castellan.server.schemas.registry.store.SchemaStore;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
-import io.netty.util.NetUtil;
 import java.io.IOException;
 import java.io.InterruptedIOException;
-import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.Map;
 import java.util.Objects;
@@ -33,7 +31,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
 
 /** A running registry. Thread-safe. */
 public final class SchemaRegistry implements HttpApi, AutoCloseable {
@@ -46,9 +43,6 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
   private static final long IDLE_MS = 120_000;
   private static final long REFRESH_MS = 500;
   private static final long CALL_TIMEOUT_MS = 5_000;
-
-  /** Stands for a client whose address is not known. */
-  private static final InetAddress UNKNOWN = new InetSocketAddress(0).getAddress();
 
   private final Closer resources = new Closer();
   private final Semaphore bodyBudget = new Semaphore(4 * MAX_BODY_BYTES);
@@ -90,10 +84,9 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
   }
 
   private void handle(HttpCall call) {
-    String length = call.header("Content-Length");
     if (call.isCrossSiteWrite()) {
       refuse(call, RegistryException.FORBIDDEN, "A page of another site cannot make changes");
-    } else if (length != null && Long.parseLong(length) > MAX_BODY_BYTES) {
+    } else if (call.contentLength() > MAX_BODY_BYTES) {
       refuse(
           call,
           RegistryException.TOO_LARGE,
@@ -110,7 +103,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
             call.uri(),
             Objects.requireNonNullElse(call.header("Authorization"), ""),
             call.certificateSubject(),
-            address(call.remoteAddress()),
+            HttpApi.clientAddress(call.remoteAddress()),
             body::bytes);
     var unused = dispatcher.submit(request).thenAccept(reply -> respond(call, reply));
   }
@@ -141,7 +134,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
             request.target(),
             request.authorization(),
             null,
-            address(request.clientAddress()),
+            HttpApi.clientAddress(request.clientAddress()),
             () -> request.body().getBytes(UTF_8));
     try {
       RegistryResponse reply = dispatcher.submit(call).get(CALL_TIMEOUT_MS, TimeUnit.MILLISECONDS);
@@ -153,11 +146,6 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException();
     }
-  }
-
-  private static InetAddress address(@Nullable String text) {
-    InetAddress parsed = text == null ? null : NetUtil.createInetAddressFromIpAddressString(text);
-    return parsed == null ? UNKNOWN : parsed;
   }
 
   private void count(RegistryResponse reply) {

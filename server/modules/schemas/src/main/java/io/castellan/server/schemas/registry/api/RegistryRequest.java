@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.http.HttpTarget;
 import io.castellan.server.schemas.SchemaLimits;
 import io.castellan.server.schemas.registry.api.RegistryUser.Operation;
 import io.castellan.server.schemas.registry.core.Configs;
@@ -9,8 +10,6 @@ import io.castellan.server.schemas.registry.core.RegistryException;
 import io.castellan.server.schemas.registry.core.RegistryJson;
 import io.castellan.server.schemas.registry.core.RegistryState;
 import io.castellan.server.schemas.registry.core.Version;
-import io.netty.handler.codec.http.QueryStringDecoder;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -38,15 +37,9 @@ final class RegistryRequest {
     this.body = body;
     List<String> segments;
     try {
-      QueryStringDecoder uri =
-          QueryStringDecoder.builder().semicolonIsNormalChar(true).build(target);
-      query = uri.parameters();
-      // Split before decoding, as a subject may contain a slash.
-      segments =
-          Arrays.stream(uri.rawPath().split("/"))
-              .filter(segment -> !segment.isEmpty())
-              .map(segment -> QueryStringDecoder.decodeComponent(segment.replace("+", "%2B")))
-              .toList();
+      HttpTarget parsed = HttpTarget.parse(target);
+      query = parsed.query();
+      segments = parsed.nonEmptySegments();
     } catch (IllegalArgumentException e) {
       throw badRequest("The URL is malformed");
     }
