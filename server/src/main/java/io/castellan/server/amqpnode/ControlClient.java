@@ -4,7 +4,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.amqp.node.NodeException;
-import io.castellan.server.amqp.node.NodeHttp;
+import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpTarget;
 import io.castellan.server.lane.BoundedWorkerPool;
 import java.io.IOException;
@@ -90,7 +91,7 @@ final class ControlClient implements AutoCloseable {
       try {
         socket.setSoTimeout(timeoutMs);
         socket.setKeepAlive(true);
-        NodeHttp.Response response = NodeHttp.exchange(socket, method, target, Map.of(), "");
+        HttpApi.Response response = BlockingHttpClient.sendOn(socket, method, target, Map.of(), "");
         JsonNode body = Json.MAPPER.readTree(response.body());
         if (!response.isSuccess()) {
           throw new CommandRefusedException(

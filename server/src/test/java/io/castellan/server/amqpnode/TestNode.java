@@ -18,8 +18,9 @@ import io.castellan.server.amqp.config.NodeEnvironment;
 import io.castellan.server.amqp.node.ClusterTls;
 import io.castellan.server.amqp.node.Cookie;
 import io.castellan.server.amqp.node.NodeConnector;
-import io.castellan.server.amqp.node.NodeHttp;
 import io.castellan.server.amqp.node.NodeRegistry;
+import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.HttpApi;
 import io.castellan.server.service.BrokerService;
 import java.io.IOException;
 import java.net.Socket;
@@ -126,8 +127,8 @@ final class TestNode implements AutoCloseable {
             .with(ClusterTls.open(DistributionTls.ofTool(NodeEnvironment.load(variables))))
             .connect(name, PATIENCE_MS)) {
       socket.setSoTimeout(PATIENCE_MS);
-      NodeHttp.Response response =
-          NodeHttp.exchange(socket, method, "/node/" + route, Map.of(), "");
+      HttpApi.Response response =
+          BlockingHttpClient.sendOn(socket, method, "/node/" + route, Map.of(), "");
       JsonNode body = ControlClient.Json.MAPPER.readTree(response.body());
       if (!response.isSuccess()) {
         throw new CommandRefusedException(

@@ -1,25 +1,13 @@
 package io.castellan.server.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.tls.TlsContext;
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
-import io.netty.channel.embedded.EmbeddedChannel;
-import io.netty.handler.codec.http.DefaultFullHttpRequest;
-import io.netty.handler.codec.http.FullHttpRequest;
-import io.netty.handler.codec.http.HttpClientCodec;
-import io.netty.handler.codec.http.HttpContent;
-import io.netty.handler.codec.http.HttpMethod;
-import io.netty.handler.codec.http.HttpObject;
-import io.netty.handler.codec.http.HttpResponse;
-import io.netty.handler.codec.http.HttpVersion;
-import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.util.ReferenceCountUtil;
-import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -28,12 +16,24 @@ import java.net.Socket;
 import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.apache.hc.core5.http.ClassicHttpRequest;
+import org.apache.hc.core5.http.ClassicHttpResponse;
+import org.apache.hc.core5.http.ConnectionClosedException;
+import org.apache.hc.core5.http.Header;
+import org.apache.hc.core5.http.HttpException;
+import org.apache.hc.core5.http.MalformedChunkCodingException;
+import org.apache.hc.core5.http.NoHttpResponseException;
+import org.apache.hc.core5.http.config.Http1Config;
+import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
+import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.apache.hc.core5.http.message.MessageSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,12 +41,14 @@ import org.jspecify.annotations.Nullable;
  * time limit. It obeys the JVM's proxy properties, sends a URL's user info as Basic credentials,
  * and follows no redirects. Thread-safe.
  *
- * <p>The JDK's {@code HttpClient} rejects host names with an underscore, and {@code
- * HttpURLConnection} can neither limit the time of a whole request nor be cancelled reliably.
+ * <p>Apache HttpCore, the lower layer of Apache HttpClient, speaks HTTP on sockets that are opened
+ * here or by the caller. The upper layer would log credentials at DEBUG, a level that the test
+ * kit's users control. The JDK's {@code HttpClient} rejects host names with an underscore, takes no
+ * socket from its caller, and cannot be closed in Java 17.
  */
 public final class BlockingHttpClient implements AutoCloseable {
-  private static final int MAX_HEADER_BYTES = 64 * 1024;
-  private static final int READ_BYTES = 8192;
+  private static final int MAX_LINE_BYTES = 64 * 1024;
+  private static final int MAX_HEADERS = 256;
 
   private final @Nullable TlsContext tls;
   private final long timeoutMs;
@@ -94,16 +96,17 @@ public final class BlockingHttpClient implements AutoCloseable {
    */
   public Response send(HttpUrl url, Map<String, String> headers, @Nullable String body)
       throws IOException {
-    return send(body == null ? "GET" : "POST", url, headers, body);
+    return send(body == null ? "GET" : "POST", url, url.target(), headers, body);
   }
 
   /**
    * Sends a request with any method.
    *
+   * @param target the path and the query, percent-encoded, in place of the URL's
    * @throws SocketTimeoutException if the time limit passes
    */
   public Response send(
-      String method, HttpUrl url, Map<String, String> headers, @Nullable String body)
+      String method, HttpUrl url, String target, Map<String, String> headers, @Nullable String body)
       throws IOException {
     // Completing this future, in any way, closes the request's socket.
     CompletableFuture<?> end =
@@ -114,7 +117,23 @@ public final class BlockingHttpClient implements AutoCloseable {
       if (closed) {
         throw new SocketException("the client is closed");
       }
-      return send(HttpMethod.valueOf(method), url, headers, body, end);
+      ProxySelector selector = ProxySelector.getDefault();
+      Proxy proxy =
+          selector == null ? Proxy.NO_PROXY : selector.select(URI.create(url.toString())).get(0);
+      boolean proxied = proxy.type() == Proxy.Type.HTTP;
+      ClassicHttpRequest request =
+          request(
+              method,
+              proxied && !url.secure() ? url + target : target,
+              url.authority(),
+              headers,
+              body);
+      if (url.userInfo() != null && !request.containsHeader("Authorization")) {
+        request.setHeader("Authorization", AuthorizationHeader.basic(url.userInfo()));
+      }
+      Socket socket = connect(url.address(), proxy, end);
+      return exchange(
+          url.secure() ? secure(socket, url.address(), proxied) : socket, request, maxBodyBytes);
     } catch (IOException e) {
       throw end.isCompletedExceptionally()
           ? new SocketTimeoutException("no complete response within " + timeoutMs + " ms")
@@ -125,50 +144,52 @@ public final class BlockingHttpClient implements AutoCloseable {
     }
   }
 
-  private Response send(
-      HttpMethod method,
-      HttpUrl url,
-      Map<String, String> headers,
-      @Nullable String body,
-      CompletableFuture<?> end)
+  /**
+   * Sends a request to a trusted peer on an open socket, which cannot be used again. The only limit
+   * is the socket's timeout.
+   *
+   * @param json the body, or empty
+   */
+  public static HttpApi.Response sendOn(
+      Socket socket, String method, String target, Map<String, String> headers, String json)
       throws IOException {
-    ProxySelector selector = ProxySelector.getDefault();
-    Proxy proxy =
-        selector == null ? Proxy.NO_PROXY : selector.select(URI.create(url.toString())).get(0);
-    HostPort server = url.address();
-    Socket socket = connect(server, proxy, end);
-    boolean proxied = proxy.type() == Proxy.Type.HTTP;
-    if (url.secure()) {
-      if (proxied) {
-        Response tunnel =
-            exchange(socket, request(HttpMethod.CONNECT, server.toString(), server.toString()));
-        if (!tunnel.isSuccess()) {
-          throw new IOException("the proxy responded with HTTP status " + tunnel.status());
-        }
-      }
-      socket =
-          tls == null
-              ? TlsContext.secureByDefault(socket, server.host(), server.port())
-              : tls.secure(socket, server.host(), server.port());
-    }
-    FullHttpRequest request =
-        request(
-            method, proxied && !url.secure() ? url + url.target() : url.target(), url.authority());
-    if (url.userInfo() != null) {
-      request.headers().set("Authorization", AuthorizationHeader.basic(url.userInfo()));
-    }
-    request.headers().set("Connection", "close");
-    headers.forEach(request.headers()::set);
-    if (body != null) {
-      request.content().writeCharSequence(body, StandardCharsets.UTF_8);
-      request.headers().set("Content-Length", request.content().readableBytes());
-    }
-    return exchange(socket, request);
+    ClassicHttpRequest request = request(method, target, "localhost", headers, json);
+    request.setHeader("Content-Type", "application/json");
+    Response response = exchange(socket, request, Integer.MAX_VALUE);
+    return new HttpApi.Response(response.status(), Objects.requireNonNull(response.body()));
   }
 
-  private static FullHttpRequest request(HttpMethod method, String target, String host) {
-    FullHttpRequest request = new DefaultFullHttpRequest(HttpVersion.HTTP_1_1, method, target);
-    request.headers().set("Host", host).set("User-Agent", "castellan");
+  private Socket secure(Socket socket, HostPort server, boolean proxied) throws IOException {
+    if (proxied) {
+      Response tunnel =
+          exchange(
+              socket, request("CONNECT", server.toString(), server.toString(), Map.of(), null), 0);
+      if (!tunnel.isSuccess()) {
+        throw new IOException("the proxy responded with HTTP status " + tunnel.status());
+      }
+    }
+    return tls == null
+        ? TlsContext.secureByDefault(socket, server.host(), server.port())
+        : tls.secure(socket, server.host(), server.port());
+  }
+
+  private static ClassicHttpRequest request(
+      String method,
+      String target,
+      String host,
+      Map<String, String> headers,
+      @Nullable String body) {
+    ClassicHttpRequest request = new BasicClassicHttpRequest(method, null, null, target);
+    request.setHeader("Host", host);
+    request.setHeader("User-Agent", "castellan");
+    if (!method.equals("CONNECT")) {
+      request.setHeader("Connection", "close");
+    }
+    headers.forEach((name, value) -> request.setHeader(name, value.replaceAll("\\p{Cntrl}", " ")));
+    if (body != null) {
+      request.setEntity(new ByteArrayEntity(body.getBytes(UTF_8), null));
+      request.setHeader("Content-Length", request.getEntity().getContentLength());
+    }
     return request;
   }
 
@@ -199,76 +220,46 @@ public final class BlockingHttpClient implements AutoCloseable {
     Socket socket = new Socket(proxy);
     var unused = end.whenComplete((ended, timeout) -> close(socket));
     socket.connect(address);
+    socket.setTcpNoDelay(true);
     return socket;
   }
 
-  private Response exchange(Socket socket, FullHttpRequest request) throws IOException {
-    boolean opensTunnel = request.method().equals(HttpMethod.CONNECT);
-    EmbeddedChannel codec =
-        new EmbeddedChannel(new HttpClientCodec(MAX_HEADER_BYTES, MAX_HEADER_BYTES, READ_BYTES));
-    try {
-      codec.writeOutbound(request);
-      ByteArrayOutputStream encoded = new ByteArrayOutputStream();
-      for (ByteBuf part = codec.readOutbound(); part != null; part = codec.readOutbound()) {
-        encoded.writeBytes(ByteBufUtil.getBytes(part));
-        part.release();
-      }
-      encoded.writeTo(socket.getOutputStream());
-      return readResponse(socket, codec, opensTunnel);
-    } finally {
-      codec.finishAndReleaseAll();
-    }
-  }
-
-  private Response readResponse(Socket socket, EmbeddedChannel codec, boolean headOnly)
+  /** The caller closes the socket. Closing the response would read all the rest of its body. */
+  private static Response exchange(Socket socket, ClassicHttpRequest request, int maxBodyBytes)
       throws IOException {
-    int status = 0;
-    String location = null;
-    ByteArrayOutputStream body = new ByteArrayOutputStream();
-    while (true) {
-      HttpObject part = nextPart(socket, codec);
-      try {
-        if (part.decoderResult().isFailure()) {
-          throw new IOException("the response is incomplete or not HTTP");
-        }
-        if (part instanceof HttpResponse head) {
-          status = head.status().code();
-          location = head.headers().get("Location");
-        }
-        if (part instanceof HttpContent content) {
-          body.writeBytes(ByteBufUtil.getBytes(content.content()));
-        }
-      } finally {
-        ReferenceCountUtil.release(part);
+    Http1Config limits =
+        Http1Config.custom()
+            .setMaxLineLength(MAX_LINE_BYTES)
+            .setMaxHeaderCount(MAX_HEADERS)
+            .build();
+    var connection = new DefaultBHttpClientConnection(limits, null, UTF_8.newEncoder());
+    connection.bind(socket);
+    try {
+      connection.sendRequestHeader(request);
+      connection.sendRequestEntity(request);
+      connection.flush();
+      ClassicHttpResponse response;
+      do {
+        response = connection.receiveResponseHeader();
+      } while (response.getCode() < 200);
+      InputStream content = InputStream.nullInputStream();
+      if (!request.getMethod().equals("CONNECT")
+          && MessageSupport.canResponseHaveBody(request.getMethod(), response)) {
+        connection.receiveResponseEntity(response);
+        content = response.getEntity().getContent();
       }
-      if (body.size() > maxBodyBytes) {
-        return new Response(status, location, null);
-      }
-      // An informational response precedes the real one.
-      if (status >= 200 && (headOnly || part instanceof LastHttpContent)) {
-        return new Response(status, location, body.toString(StandardCharsets.UTF_8));
-      }
+      byte[] body = content.readNBytes(maxBodyBytes);
+      Header location = response.getFirstHeader("Location");
+      return new Response(
+          response.getCode(),
+          location == null ? null : location.getValue(),
+          content.read() < 0 ? new String(body, UTF_8) : null);
+    } catch (NoHttpResponseException | ConnectionClosedException e) {
+      throw new EOFException("the connection was closed before the end of the response");
+    } catch (HttpException | MalformedChunkCodingException | IllegalArgumentException e) {
+      // The library's message quotes the response, which may echo a secret.
+      throw new IOException("the response is incomplete or not HTTP");
     }
-  }
-
-  private static HttpObject nextPart(Socket socket, EmbeddedChannel codec) throws IOException {
-    while (codec.inboundMessages().isEmpty()) {
-      if (!codec.isOpen()) {
-        throw new EOFException("the connection was closed before the end of the response");
-      }
-      byte[] bytes = new byte[READ_BYTES];
-      int count = socket.getInputStream().read(bytes);
-      if (count < 0) {
-        // This ends a body that has neither a length nor chunks.
-        codec.finish();
-      } else {
-        codec.writeInbound(Unpooled.wrappedBuffer(bytes, 0, count));
-      }
-    }
-    if (codec.inboundMessages().peek() instanceof HttpObject) {
-      return codec.readInbound();
-    }
-    throw new IOException("the server switched to another protocol");
   }
 
   private static void close(Socket socket) {

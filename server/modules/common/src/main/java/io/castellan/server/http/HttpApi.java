@@ -37,7 +37,11 @@ public interface HttpApi {
    *
    * @param body JSON, or empty
    */
-  record Response(int status, String body) {}
+  record Response(int status, String body) {
+    public boolean isSuccess() {
+      return status / 100 == 2;
+    }
+  }
 
   /**
    * Sends a request and blocks until its response arrives.

@@ -18,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.net.ProxySelector;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.SocketException;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;
@@ -172,5 +173,66 @@ class BlockingHttpClientTest {
         SSLException.class, () -> trusting.send(url("https://other_host/"), Map.of(), null));
     unused = serve(tunnel);
     assertThrows(SSLException.class, () -> client.send(url("https://my_host/"), Map.of(), null));
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "secret\r\n\r\n",
+        "HTTP/1.1 000 secret\r\n\r\n",
+        "HTTP/1.1 200 OK\r\nsecret\r\n\r\n",
+        "HTTP/1.1 200 OK\r\nContent-Length: secret\r\n\r\n",
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nsecret\r\n"
+      })
+  void failureDoesNotQuoteTheResponse(String response) {
+    var unused = serve(socket -> respond(socket, response));
+    assertEquals(
+        "the response is incomplete or not HTTP",
+        assertThrows(IOException.class, () -> get(client)).getMessage());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"aaaa", "\r\nA: a", "\r\n a"})
+  void headersAreBounded(String part) {
+    var unused =
+        serve(
+            socket ->
+                respond(socket, "HTTP/1.1 200 OK\r\nA: a" + part.repeat(40_000) + "\r\n\r\n"));
+    assertThrows(IOException.class, () -> get(client));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"204 No Content", "302 Found\r\nLocation: /a\r\nContent-Length: 0"})
+  void responseWithoutABodyEndsTheRequest(String head) throws Exception {
+    var unused =
+        serve(
+            socket ->
+                respond(socket, "HTTP/1.1 " + head + "\r\n\r\n") + socket.getInputStream().read());
+    assertEquals("", get(client));
+  }
+
+  @Test
+  void closingAbortsARequest() {
+    var unused =
+        serve(
+            socket -> {
+              String head = respond(socket, "");
+              client.close();
+              return head + socket.getInputStream().read();
+            });
+    assertThrows(SocketException.class, () -> get(client));
+  }
+
+  @Test
+  void sendsOnTheCallersSocketWithTheTargetUnchanged() throws Exception {
+    CompletableFuture<String> head = serve(socket -> respond(socket, OK));
+    try (Socket socket = new Socket(server.getInetAddress(), server.getLocalPort())) {
+      assertEquals(
+          new HttpApi.Response(200, "body"),
+          BlockingHttpClient.sendOn(
+              socket, "DELETE", "//a/../%2F", Map.of("X-Reason", "a\r\n\0b"), ""));
+    }
+    assertTrue(head.get().startsWith("DELETE //a/../%2F HTTP/1.1\r\n"), head.get());
+    assertTrue(head.get().contains("X-Reason: a   b\r\n"), head.get());
   }
 }

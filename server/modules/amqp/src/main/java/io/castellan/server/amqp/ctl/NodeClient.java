@@ -2,8 +2,8 @@ package io.castellan.server.amqp.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.amqp.node.NodeException;
-import io.castellan.server.amqp.node.NodeHttp;
-import io.castellan.server.amqp.node.NodeHttp.Response;
+import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.http.HttpApi.Response;
 import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.net.Socket;
@@ -113,7 +113,7 @@ final class NodeClient {
       throws IOException {
     try (Socket socket = connector.connect()) {
       socket.setSoTimeout(timeoutMs);
-      return NodeHttp.exchange(socket, method, path, headers, body);
+      return BlockingHttpClient.sendOn(socket, method, path, headers, body);
     }
   }
 

@@ -5,7 +5,7 @@ import static io.castellan.server.amqp.ctl.CliCommand.ctl;
 import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.amqp.node.NodeHttp.Response;
+import io.castellan.server.http.HttpApi.Response;
 import io.castellan.server.http.HttpTarget;
 import java.io.IOException;
 import java.nio.file.Files;

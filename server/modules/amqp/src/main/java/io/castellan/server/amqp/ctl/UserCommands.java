@@ -7,7 +7,7 @@ import static io.castellan.server.amqp.ctl.NodeClient.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.definition.Passwords;
-import io.castellan.server.amqp.node.NodeHttp.Response;
+import io.castellan.server.http.HttpApi.Response;
 import java.util.List;
 
 /** The commands for users and their permissions. */

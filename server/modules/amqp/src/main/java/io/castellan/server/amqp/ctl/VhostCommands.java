@@ -5,8 +5,8 @@ import static io.castellan.server.amqp.ctl.CliCommand.ctl;
 import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.node.NodeHttp.Response;
 import io.castellan.server.config.ConfigFileCharsetDecoder;
+import io.castellan.server.http.HttpApi.Response;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

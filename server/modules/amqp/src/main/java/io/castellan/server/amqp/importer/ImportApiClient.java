@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.config.HttpUrl;
+import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.BlockingHttpClient.Response;
 import java.io.IOException;
@@ -34,21 +35,16 @@ final class ImportApiClient {
   JsonNode send(String method, String path, @Nullable JsonNode body) throws IOException {
     HttpUrl base = server.http();
     String target = base.target().replaceFirst("(/api)?/?$", "") + "/api/" + path;
-    HttpUrl url =
-        new HttpUrl(
-            base.secure(),
-            base.address(),
-            base.authority(),
-            server.user() + ":" + server.password(),
-            target);
-    String who = server + " at " + url;
+    String login = AuthorizationHeader.basic(server.user() + ":" + server.password());
+    String who = server + " at " + base;
     Response response;
     try (var client = new BlockingHttpClient(server.tls(), server.timeoutMs(), MAX_BODY_BYTES)) {
       response =
           client.send(
               method,
-              url,
-              Map.of("Content-Type", "application/json"),
+              base,
+              target,
+              Map.of("Authorization", login, "Content-Type", "application/json"),
               body == null ? null : body.toString());
     } catch (IOException e) {
       throw new IOException("Cannot use the management API of " + who + ": " + e.getMessage(), e);

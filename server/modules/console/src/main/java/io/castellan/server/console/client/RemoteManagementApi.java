@@ -29,7 +29,8 @@ record RemoteManagementApi(HttpUrl url) implements HttpApi {
       response =
           http.send(
               request.method(),
-              new HttpUrl(url.secure(), url.address(), url.authority(), null, target),
+              url,
+              target,
               Map.of("Authorization", request.authorization(), "Content-Type", "application/json"),
               request.body().isEmpty() ? null : request.body());
     } catch (IOException e) {

@@ -90,14 +90,12 @@ final class ConnectClient {
 
   private BlockingHttpClient.Response exchange(String method, String target) {
     String root = base.target().split("\\?", 2)[0].replaceFirst("/$", "");
-    HttpUrl url =
-        new HttpUrl(
-            base.secure(), base.address(), base.authority(), base.userInfo(), root + target);
     takeTurn();
     try {
       return http.send(
           method,
-          url,
+          base,
+          root + target,
           Map.of("Accept", "application/json", "Content-Type", "application/json"),
           method.equals("GET") ? null : "");
     } catch (IOException e) {

@@ -29,7 +29,8 @@ record RemoteRegistry(HttpUrl url) implements HttpApi {
       response =
           http.send(
               request.method(),
-              new HttpUrl(url.secure(), url.address(), url.authority(), url.userInfo(), target),
+              url,
+              target,
               headers,
               request.body().isEmpty() ? null : request.body());
     } catch (IOException e) {
