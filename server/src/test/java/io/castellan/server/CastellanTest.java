@@ -225,7 +225,7 @@ class CastellanTest {
               .filter(
                   name ->
                       name.matches(
-                          "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.avro.*"))
+                          "io\\.castellan(\\.server)?\\.(amqp|schemas).*|.*(SchemaRegistry|RegistryService).*|org\\.apache\\.(avro|hc).*|.*\\.databind\\..*|.*BlockingHttpClient"))
               .toList());
     } finally {
       castellan.destroyForcibly().waitFor();

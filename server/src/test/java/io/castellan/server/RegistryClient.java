@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.registry.core.RegistryJson;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -27,7 +28,7 @@ record RegistryClient(HttpClient http, String url, Map<String, String> headers) 
 
   /** Returns a request for a schema that differs for each name. */
   static String schema(String name) {
-    return RegistryJson.object()
+    return JsonMappers.object()
         .put("schema", "{\"type\":\"fixed\",\"name\":\"" + name + "\",\"size\":1}")
         .toString();
   }

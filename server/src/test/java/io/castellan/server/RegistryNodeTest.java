@@ -22,13 +22,13 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ConditionalAppend;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
-import io.castellan.server.schemas.registry.core.RegistryJson;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -143,9 +143,7 @@ class RegistryNodeTest {
       // With its escaped quotes, this schema's record is beyond max.message.bytes.
       String doc = "\\\"".repeat(500_000);
       String large =
-          RegistryJson.object()
-              .put("schema", "{\"type\":\"int\",\"x\":\"" + doc + "\"}")
-              .toString();
+          JsonMappers.object().put("schema", "{\"type\":\"int\",\"x\":\"" + doc + "\"}").toString();
       assertEquals(200, registry.send("POST", "/subjects/large/versions", large).statusCode());
       assertTrue(registry.get("/schemas/ids/3/schema").contains(doc));
 

@@ -1,12 +1,12 @@
 package io.castellan.server.amqpnode;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.amqp.node.NodeException;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.lane.BoundedWorkerPool;
 import java.io.IOException;
 import java.net.Socket;
@@ -75,7 +75,8 @@ final class ControlClient implements AutoCloseable {
 
   /** Has a member give a node a new id in its cluster. */
   Ensemble.Admission admit(String member, String joiner) throws IOException {
-    return Json.MAPPER.treeToValue(command(member, "admit", joiner), Ensemble.Admission.class);
+    return JsonMappers.DEFAULT.treeToValue(
+        command(member, "admit", joiner), Ensemble.Admission.class);
   }
 
   /** Tells a node that the caller's cluster counts it as a member. */
@@ -92,7 +93,7 @@ final class ControlClient implements AutoCloseable {
         socket.setSoTimeout(timeoutMs);
         socket.setKeepAlive(true);
         HttpApi.Response response = BlockingHttpClient.sendOn(socket, method, target, Map.of(), "");
-        JsonNode body = Json.MAPPER.readTree(response.body());
+        JsonNode body = JsonMappers.DEFAULT.readTree(response.body());
         if (!response.isSuccess()) {
           throw new CommandRefusedException(
               body.path("error").asText(), body.path("reason").asText());
@@ -136,12 +137,5 @@ final class ControlClient implements AutoCloseable {
   public void close() {
     abort();
     askers.close();
-  }
-
-  /** Loads Jackson when it is first needed, which a lone node's start is not. */
-  static final class Json {
-    static final ObjectMapper MAPPER = new ObjectMapper();
-
-    private Json() {}
   }
 }

@@ -9,6 +9,7 @@ import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpRequestHandler;
 import io.castellan.server.http.HttpRouter;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.lane.BoundedWorkerPool;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.metrics.CastellanVersion;
@@ -198,7 +199,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
     List<String> members = control.members();
     SortedMap<String, JsonNode> statuses =
         peers.statuses(members.stream().filter(node -> !node.equals(name())).toList());
-    statuses.put(name(), ControlClient.Json.MAPPER.valueToTree(status()));
+    statuses.put(name(), JsonMappers.DEFAULT.valueToTree(status()));
     List<String> running =
         statuses.entrySet().stream()
             .filter(node -> control.runsInThisCluster(node.getValue()))
@@ -251,9 +252,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
         () -> {
           try {
             call.respond(
-                200,
-                "application/json",
-                ControlClient.Json.MAPPER.writeValueAsString(route.call()));
+                200, "application/json", JsonMappers.DEFAULT.writeValueAsString(route.call()));
           } catch (CommandRefusedException e) {
             fail(call, e.code(), e.getMessage());
           } catch (IOException | ConfigException | StorageException e) {
@@ -279,8 +278,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
           case "failed" -> 500;
           default -> 400;
         };
-    JsonNode body =
-        ControlClient.Json.MAPPER.createObjectNode().put("error", code).put("reason", reason);
+    JsonNode body = JsonMappers.object().put("error", code).put("reason", reason);
     call.respond(status, "application/json", body.toString());
   }
 

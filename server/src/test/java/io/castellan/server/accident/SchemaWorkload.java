@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.castellan.server.schemas.registry.core.RegistryJson;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -47,14 +47,14 @@ final class SchemaWorkload implements Workload {
     for (int port : ports) {
       String value = ledger.next();
       String schema =
-          RegistryJson.object().put("type", "fixed").put("name", value).put("size", 1).toString();
+          JsonMappers.object().put("type", "fixed").put("name", value).put("size", 1).toString();
       try {
         JsonNode response =
             send(
                 port,
                 "POST",
                 "/subjects/" + value + "/versions",
-                RegistryJson.object().put("schema", schema).toString());
+                JsonMappers.object().put("schema", schema).toString());
         ledger.acknowledgeId(value, response.path("id").asText());
       } catch (IOException e) {
         failures.add(e);

@@ -18,6 +18,7 @@ import io.castellan.server.amqpnode.NodeDirectory.Identity;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
@@ -201,8 +202,7 @@ class AmqpNodeTest {
     a.publish("quorum", "kept");
     // The first crash comes before the node has stored anything, the second before it has a vote.
     a.command("admit", b);
-    followWithoutVote(
-        b, ControlClient.Json.MAPPER.treeToValue(a.command("admit", b), Admission.class));
+    followWithoutVote(b, JsonMappers.DEFAULT.treeToValue(a.command("admit", b), Admission.class));
     assertEquals("a", a.cluster("nodes"));
     assertEquals("kept", b.start().peek("quorum"));
     assertEquals("a b", b.cluster("nodes"));

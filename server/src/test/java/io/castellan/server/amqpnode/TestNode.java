@@ -21,6 +21,7 @@ import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.amqp.node.NodeRegistry;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.service.BrokerService;
 import java.io.IOException;
 import java.net.Socket;
@@ -129,7 +130,7 @@ final class TestNode implements AutoCloseable {
       socket.setSoTimeout(PATIENCE_MS);
       HttpApi.Response response =
           BlockingHttpClient.sendOn(socket, method, "/node/" + route, Map.of(), "");
-      JsonNode body = ControlClient.Json.MAPPER.readTree(response.body());
+      JsonNode body = JsonMappers.DEFAULT.readTree(response.body());
       if (!response.isSuccess()) {
         throw new CommandRefusedException(
             body.path("error").asText(), body.path("reason").asText());

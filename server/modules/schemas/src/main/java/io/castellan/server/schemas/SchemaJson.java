@@ -3,12 +3,10 @@ package io.castellan.server.schemas;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonLocation;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.core.util.DefaultIndenter;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
-import com.fasterxml.jackson.core.util.Separators;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -18,6 +16,8 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.ValueNode;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import java.io.UncheckedIOException;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
@@ -37,12 +37,7 @@ public final class SchemaJson {
       mapper(SchemaLimits.MAX_SCHEMA_DEPTH).enable(JsonReadFeature.ALLOW_JAVA_COMMENTS).build();
 
   private static final DefaultPrettyPrinter PRETTY =
-      new DefaultPrettyPrinter(
-              Separators.createDefaultInstance()
-                  .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
-                  .withObjectEmptySeparator("")
-                  .withArrayEmptySeparator(""))
-          .withArrayIndenter(new DefaultIndenter("  ", "\n"));
+      JsonFactories.prettyPrinter().withArrayIndenter(new DefaultIndenter("  ", "\n"));
 
   private SchemaJson() {}
 
@@ -129,23 +124,17 @@ public final class SchemaJson {
   }
 
   private static JsonMapper.Builder mapper(int maxDepth) {
-    StreamReadConstraints limits =
-        StreamReadConstraints.builder()
-            .maxNestingDepth(maxDepth)
-            .maxNumberLength(MAX_DIGITS)
-            // A value in an object comes with a name.
-            .maxTokenCount(2L * SchemaLimits.MAX_VALUES)
-            .build();
-    // A shared table of names would keep those of every record that was ever read.
     JsonFactory factory =
-        JsonFactory.builder()
-            .streamReadConstraints(limits)
-            .disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES)
-            .build();
-    return JsonMapper.builder(factory)
+        JsonFactories.uncached(
+            limits ->
+                limits
+                    .maxNestingDepth(maxDepth)
+                    .maxNumberLength(MAX_DIGITS)
+                    // A value in an object comes with a name.
+                    .maxTokenCount(2L * SchemaLimits.MAX_VALUES));
+    return JsonMappers.strict(factory)
         .nodeFactory(new BoundedNumbers())
         .enable(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
-        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
         .disable(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES);
   }
 

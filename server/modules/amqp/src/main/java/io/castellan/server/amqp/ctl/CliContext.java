@@ -2,6 +2,7 @@ package io.castellan.server.amqp.ctl;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.amqp.config.NodeEnvironment;
+import io.castellan.server.json.JsonMappers;
 import java.io.BufferedReader;
 import java.io.Console;
 import java.io.IOException;
@@ -48,12 +49,12 @@ record CliContext(
   @SuppressWarnings("AnnotateFormatMethod") // The annotation is not on the class path.
   void message(String format, Object... values) {
     String text = format.formatted(values);
-    result(text, CliJson.object().put("result", "ok").put("node", node).put("message", text));
+    result(text, JsonMappers.object().put("result", "ok").put("node", node).put("message", text));
   }
 
   /** Prints a single value. */
   void value(String text) {
-    result(text, CliJson.object().put("node", node).put("result", "ok").put("value", text));
+    result(text, JsonMappers.object().put("node", node).put("result", "ok").put("value", text));
   }
 
   void result(String text, JsonNode json) {

@@ -9,6 +9,7 @@ import io.castellan.server.amqp.node.Cookie;
 import io.castellan.server.amqp.node.NodeConnector;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigNameTypoSuggester;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -253,7 +254,7 @@ public final class CliTool {
     if (args.option("formatter", "").equals("json")) {
       err.println(
           CliJson.write(
-              CliJson.object().put("result", "error").put("message", failure.getMessage())));
+              JsonMappers.object().put("result", "error").put("message", failure.getMessage())));
     } else {
       err.println(failure.heading + failure.getMessage());
       CliCommand command = failure.isAboutArguments() ? find(args.command()) : null;

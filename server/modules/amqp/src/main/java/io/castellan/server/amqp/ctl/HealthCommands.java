@@ -5,6 +5,7 @@ import static io.castellan.server.amqp.ctl.CliCommand.diagnostics;
 import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.net.Dialer;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -111,7 +112,7 @@ final class HealthCommands {
     s.banner("Asking node %s for its status ...", s.node());
     boolean running = s.client().status().path("running").asBoolean();
     String text = describeRunning(s, running);
-    s.result(text, CliJson.object().put("result", running).put("message", text));
+    s.result(text, JsonMappers.object().put("result", running).put("message", text));
   }
 
   private static String describeRunning(CliContext s, boolean running) {
@@ -131,7 +132,7 @@ final class HealthCommands {
             + (booting
                 ? " is booting"
                 : " is fully booted (check with is_running), stopped or has not started booting yet");
-    s.result(text, CliJson.object().put("result", booting).put("message", text));
+    s.result(text, JsonMappers.object().put("result", booting).put("message", text));
   }
 
   private static void alarms(CliContext s) {
@@ -141,7 +142,7 @@ final class HealthCommands {
       s.message("Node %s reported no alarms, local or clusterwide", s.node());
       return;
     }
-    ObjectNode json = CliJson.object();
+    ObjectNode json = JsonMappers.object();
     json.set(
         "global",
         CliJson.array(Alarm.lines(all.stream().filter(a -> !a.node().equals(s.node())).toList())));
@@ -241,7 +242,7 @@ final class HealthCommands {
 
   private static void passed(CliContext s, String text) {
     if (s.isJson() || !s.args().has("silent")) {
-      s.result(text, CliJson.object().put("result", "ok"));
+      s.result(text, JsonMappers.object().put("result", "ok"));
     }
   }
 

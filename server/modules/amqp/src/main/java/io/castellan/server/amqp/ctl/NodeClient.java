@@ -5,6 +5,7 @@ import io.castellan.server.amqp.node.NodeException;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.HttpApi.Response;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
@@ -120,7 +121,7 @@ final class NodeClient {
   /** Returns the body of a successful response. */
   static JsonNode body(Response response) {
     if (response.isSuccess()) {
-      return response.body().isBlank() ? CliJson.object() : CliJson.parse(response.body());
+      return response.body().isBlank() ? JsonMappers.object() : CliJson.parse(response.body());
     }
     throw errorField(response, "error").equals("not_running")
         ? Failure.appStopped()
@@ -135,7 +136,7 @@ final class NodeClient {
 
   static String errorField(Response response, String name) {
     JsonNode field =
-        (response.body().startsWith("{") ? CliJson.parse(response.body()) : CliJson.object())
+        (response.body().startsWith("{") ? CliJson.parse(response.body()) : JsonMappers.object())
             .path(name);
     return field.isArray() ? String.join(": ", CliJson.texts(field)) : field.asText();
   }

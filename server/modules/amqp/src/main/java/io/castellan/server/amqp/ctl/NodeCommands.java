@@ -7,6 +7,7 @@ import static io.castellan.server.amqp.ctl.NodeClient.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.http.HttpApi.Response;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -277,7 +278,7 @@ final class NodeCommands {
 
   private static void setClusterName(CliContext s) {
     s.banner("Setting cluster name to %s ...", s.args().get(0));
-    s.client().put(api("cluster-name"), CliJson.object().put("name", s.args().get(0)));
+    s.client().put(api("cluster-name"), JsonMappers.object().put("name", s.args().get(0)));
   }
 
   private static void enableFlag(CliContext s) {

@@ -6,6 +6,7 @@ import static io.castellan.server.amqp.ctl.NodeClient.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -115,7 +116,7 @@ final class NodeStatusCommands {
     String name = s.client().get(api("cluster-name")).path("name").asText();
     List<Alarm> alarms = Alarm.inCluster(s);
     List<String> running = CliJson.texts(cluster.path("running_nodes"));
-    ObjectNode json = CliJson.object().put("cluster_name", name);
+    ObjectNode json = JsonMappers.object().put("cluster_name", name);
     json.set("disk_nodes", cluster.path("nodes"));
     json.putArray("ram_nodes");
     json.set("running_nodes", cluster.path("running_nodes"));
@@ -163,7 +164,7 @@ final class NodeStatusCommands {
     JsonNode status = s.client().status();
     s.result(
         String.join("\n", listenerLines("Interface", status)),
-        CliJson.object()
+        JsonMappers.object()
             .put("node", s.node())
             .put("result", "ok")
             .set("listeners", status.path("listeners")));

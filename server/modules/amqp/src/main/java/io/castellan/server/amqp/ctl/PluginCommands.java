@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.broker.Broker;
 import io.castellan.server.amqp.config.Plugins;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -109,7 +110,7 @@ final class PluginCommands {
       lines.add(" |/");
     }
     ObjectNode json =
-        CliJson.object().put("status", state.running() == null ? "node_down" : "running");
+        JsonMappers.object().put("status", state.running() == null ? "node_down" : "running");
     ArrayNode rows = json.put("format", "normal").putArray("plugins");
     int width = names.stream().mapToInt(String::length).max().orElse(0);
     for (String name : names) {
@@ -218,7 +219,7 @@ final class PluginCommands {
         text.append("Offline change; changes will take effect at broker restart.");
       }
     }
-    ObjectNode json = CliJson.object().put("mode", online ? "online" : "offline");
+    ObjectNode json = JsonMappers.object().put("mode", online ? "online" : "offline");
     json.set("set", CliJson.array(after));
     json.set("enabled", CliJson.array(enabled));
     json.set("disabled", CliJson.array(disabled));

@@ -7,6 +7,7 @@ import static io.castellan.server.amqp.ctl.NodeClient.api;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 
 /** The commands for policies, runtime parameters and limits. */
@@ -98,7 +99,7 @@ final class PolicyCommands {
     s.banner(
         "Setting %s \"%s\" for pattern \"%s\" to \"%s\" with priority \"%s\" for vhost \"%s\" ...",
         noun, args.get(0), args.get(1), args.get(2), priority, args.vhost());
-    ObjectNode policy = CliJson.object().put("pattern", args.get(1)).put("priority", priority);
+    ObjectNode policy = JsonMappers.object().put("pattern", args.get(1)).put("priority", priority);
     policy.put("apply-to", args.option("apply-to", "all"));
     policy.set("definition", CliJson.parse(args.get(2)));
     s.client().put(api(collection, s.existingVhost(), args.get(0)), policy);
@@ -219,7 +220,7 @@ final class PolicyCommands {
   }
 
   private static void putValue(CliContext s, String path, JsonNode value) {
-    s.client().put(path, CliJson.object().set("value", value));
+    s.client().put(path, JsonMappers.object().set("value", value));
   }
 
   private static void remove(CliContext s, String path) {

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.config.NodeEnvironment;
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 import java.util.function.BiFunction;
 import java.util.regex.Matcher;
@@ -76,7 +77,7 @@ final class SettingCommands {
 
   private static ObjectNode bytes(String size) {
     try {
-      return CliJson.object().put("absolute", NodeEnvironment.parseBytes(size));
+      return JsonMappers.object().put("absolute", NodeEnvironment.parseBytes(size));
     } catch (ConfigException e) {
       throw Failure.badArgument("Invalid units.");
     }
@@ -86,11 +87,11 @@ final class SettingCommands {
     if (!text.matches("\\d{1,9}(\\.\\d+)?([eE]-\\d+)?")) {
       throw Failure.badArgument(text + " is not a number from 0.0 on");
     }
-    return CliJson.object().put("relative", Double.parseDouble(text));
+    return JsonMappers.object().put("relative", Double.parseDouble(text));
   }
 
   private static String set(CliContext s, String name, JsonNode value) {
-    s.client().put(SETTINGS, CliJson.object().set(name, value));
+    s.client().put(SETTINGS, JsonMappers.object().set(name, value));
     return "ok";
   }
 

@@ -3,6 +3,7 @@ package io.castellan.server.amqp.ctl;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
@@ -127,7 +128,7 @@ final class Table {
     out.println("[");
     String separator = "";
     for (JsonNode row : rows) {
-      ObjectNode selected = CliJson.object();
+      ObjectNode selected = JsonMappers.object();
       for (String column : columns) {
         JsonNode value = row.path(column);
         if (FIELD_TABLES.contains(column)) {

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.definition.Passwords;
 import io.castellan.server.http.HttpApi.Response;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 
 /** The commands for users and their permissions. */
@@ -94,10 +95,11 @@ final class UserCommands {
           "User \"" + name + "\" already exists");
     }
     String field = s.args().has("pre-hashed-password") ? "password_hash" : "password";
-    s.client().put(path, CliJson.object().put(field, password).put("tags", ""));
+    s.client().put(path, JsonMappers.object().put(field, password).put("tags", ""));
     String done =
         "Done. Don't forget to grant the user permissions to some virtual hosts! See 'rabbitmqctl help set_permissions' to learn more.";
-    s.result(done, CliJson.object().put("message", done).put("node", s.node()).put("status", "ok"));
+    s.result(
+        done, JsonMappers.object().put("message", done).put("node", s.node()).put("status", "ok"));
   }
 
   private static void delete(CliContext s) {
@@ -108,18 +110,18 @@ final class UserCommands {
   private static void changePassword(CliContext s) {
     String password = s.password(1);
     s.banner("Changing password for user \"%s\" ...", s.args().get(0));
-    update(s, CliJson.object().put("password", password), Failure.NO_USER);
+    update(s, JsonMappers.object().put("password", password), Failure.NO_USER);
   }
 
   private static void clearPassword(CliContext s) {
     s.banner("Clearing password for user \"%s\" ...", s.args().get(0));
-    update(s, CliJson.object().put("password_hash", ""), Failure.UNAVAILABLE);
+    update(s, JsonMappers.object().put("password_hash", ""), Failure.UNAVAILABLE);
   }
 
   private static void setTags(CliContext s) {
     List<String> tags = s.args().from(1);
     s.banner("Setting tags for user \"%s\" to %s ...", s.args().get(0), tags);
-    update(s, CliJson.object().set("tags", CliJson.array(tags)), Failure.NO_USER);
+    update(s, JsonMappers.object().set("tags", CliJson.array(tags)), Failure.NO_USER);
   }
 
   /** The API would create a missing user, and always wants the tags. */
@@ -131,7 +133,7 @@ final class UserCommands {
 
   private static void authenticate(CliContext s) {
     String name = s.args().get(0);
-    String login = CliJson.write(CliJson.object().put("password", s.password(1)));
+    String login = CliJson.write(JsonMappers.object().put("password", s.password(1)));
     s.banner("Authenticating user \"%s\" ...", name);
     Response response = s.client().send("POST", api("users", name, "authenticate"), login);
     if (response.status() == 401 || response.status() == NodeClient.NOT_FOUND) {
@@ -193,7 +195,7 @@ final class UserCommands {
     s.client()
         .put(
             api(kind, vhost, args.get(0)),
-            CliJson.object()
+            JsonMappers.object()
                 .put(firstField, args.get(1))
                 .put("write", args.get(2))
                 .put("read", args.get(3)));

@@ -7,6 +7,7 @@ import static io.castellan.server.amqp.ctl.NodeClient.api;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.config.ConfigFileCharsetDecoder;
 import io.castellan.server.http.HttpApi.Response;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -86,7 +87,7 @@ final class VhostCommands {
   private static void setTags(CliContext s) {
     List<String> tags = s.args().from(1);
     s.banner("Setting tags for virtual host \"%s\" to %s ...", s.args().get(0), tags);
-    update(s, s.args().get(0), CliJson.object().put("tags", String.join(",", tags)));
+    update(s, s.args().get(0), JsonMappers.object().put("tags", String.join(",", tags)));
   }
 
   private static void protect(CliContext s, boolean on) {
@@ -99,12 +100,12 @@ final class VhostCommands {
   private static void trace(CliContext s, boolean on) {
     String vhost = s.args().vhost();
     s.banner("%s tracing for vhost \"%s\" ...", on ? "Starting" : "Stopping", vhost);
-    update(s, vhost, CliJson.object().put("tracing", on));
+    update(s, vhost, JsonMappers.object().put("tracing", on));
     s.message("Trace %s for vhost %s", on ? "enabled" : "disabled", vhost);
   }
 
   private static ObjectNode metadata(CliArguments args) {
-    ObjectNode metadata = CliJson.object();
+    ObjectNode metadata = JsonMappers.object();
     for (String option : List.of("description", "tags", "default-queue-type")) {
       if (args.has(option)) {
         metadata.put(option.replace('-', '_'), args.option(option, ""));

@@ -2,6 +2,7 @@ package io.castellan.server.amqp.importer;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -122,7 +123,7 @@ final class DefinitionsCopy {
 
   /** Returns how many were accepted. A refused request is halved until the cause is found. */
   private int send(Section section, List<JsonNode> items) throws IOException {
-    ObjectNode request = ImportApiClient.JSON.createObjectNode();
+    ObjectNode request = JsonMappers.object();
     request.putArray(section.key()).addAll(items);
     try {
       new ImportApiClient(target).send("POST", "definitions", request);

@@ -2,18 +2,17 @@ package io.castellan.server.amqp.importer;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.http.AuthorizationHeader;
 import io.castellan.server.http.BlockingHttpClient;
 import io.castellan.server.http.BlockingHttpClient.Response;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** A client of one server's management API. */
 final class ImportApiClient {
-  static final ObjectMapper JSON = new ObjectMapper();
 
   private static final int MAX_BODY_BYTES = 64 << 20;
 
@@ -58,7 +57,7 @@ final class ImportApiClient {
     }
     JsonNode answer;
     try {
-      answer = JSON.readTree(response.body());
+      answer = JsonMappers.DEFAULT.readTree(response.body());
     } catch (JsonProcessingException e) {
       throw new IOException(who + " did not answer with JSON. Is that its management port?", e);
     }

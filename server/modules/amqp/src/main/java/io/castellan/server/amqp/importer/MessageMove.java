@@ -1,6 +1,5 @@
 package io.castellan.server.amqp.importer;
 
-import static io.castellan.server.amqp.importer.ImportApiClient.JSON;
 import static java.util.Objects.requireNonNull;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -9,6 +8,7 @@ import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.QueueMethod;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.HashSet;
@@ -83,7 +83,7 @@ final class MessageMove {
       targetApi.send(
           "PUT",
           "users/" + USER,
-          JSON.createObjectNode().put("password", target.password()).put("tags", "impersonator"));
+          JsonMappers.object().put("password", target.password()).put("tags", "impersonator"));
     }
     int done = 0;
     try {
@@ -299,7 +299,7 @@ final class MessageMove {
       targetApi.send(
           "PUT",
           "permissions/" + HttpTarget.encode(queue.vhost()) + "/" + USER,
-          JSON.createObjectNode().put("configure", "").put("write", ".*").put("read", ".*"));
+          JsonMappers.object().put("configure", "").put("write", ".*").put("read", ".*"));
       grantedVhosts.add(queue.vhost());
     }
     AmqpLink link =

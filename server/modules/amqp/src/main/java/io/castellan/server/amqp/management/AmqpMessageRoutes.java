@@ -18,6 +18,7 @@ import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient.Delivery;
 import io.castellan.server.amqp.routing.ExchangeRouter;
+import io.castellan.server.json.JsonMappers;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -228,7 +229,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
                         Math.max(0, ready - i - 1),
                         truncate,
                         false,
-                        ManagementJson.object()))
+                        JsonMappers.object()))
             .toList();
     long bytes =
         messages.stream()

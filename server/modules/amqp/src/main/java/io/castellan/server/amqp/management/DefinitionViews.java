@@ -16,6 +16,7 @@ import io.castellan.server.amqp.definition.Definition.TopicPermission;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -67,7 +68,7 @@ final class DefinitionViews {
   }
 
   static ObjectNode limits(Definitions definitions, String vhost, String user) {
-    ObjectNode limits = ManagementJson.object();
+    ObjectNode limits = JsonMappers.object();
     for (String name : List.of("max-channels", "max-connections", "max-queues")) {
       if (definitions.get(Limit.key(vhost, user, name)) instanceof Limit limit) {
         limits.put(name, limit.value());

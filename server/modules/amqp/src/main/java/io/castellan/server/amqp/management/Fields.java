@@ -4,12 +4,13 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.ShortString;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 import java.util.stream.Stream;
 
 /** An object that a client has sent. A field of the wrong type gets 400, and null is absent. */
 record Fields(JsonNode json) {
-  static final Fields EMPTY = new Fields(ManagementJson.object());
+  static final Fields EMPTY = new Fields(JsonMappers.object());
 
   boolean has(String name) {
     return json.hasNonNull(name);
@@ -106,8 +107,7 @@ record Fields(JsonNode json) {
 
   /** Sets a field that the path gives, over any that the body has. */
   Fields with(String name, String value) {
-    return new Fields(
-        ManagementJson.object().<ObjectNode>setAll((ObjectNode) json).put(name, value));
+    return new Fields(JsonMappers.object().<ObjectNode>setAll((ObjectNode) json).put(name, value));
   }
 
   Fields withDefault(String name, String value) {

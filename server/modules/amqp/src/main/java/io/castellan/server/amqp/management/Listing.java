@@ -5,6 +5,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.NamePattern;
+import io.castellan.server.json.JsonMappers;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -149,7 +150,7 @@ final class Listing {
   }
 
   private static ObjectNode project(ObjectNode object, List<JsonPointer> columns) {
-    ObjectNode kept = columns.isEmpty() ? object : ManagementJson.object();
+    ObjectNode kept = columns.isEmpty() ? object : JsonMappers.object();
     for (JsonPointer column : columns) {
       copy(object, kept, column);
     }

@@ -4,9 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.deser.std.JsonNodeDeserializer;
@@ -21,6 +19,8 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -44,15 +44,16 @@ final class ManagementJson {
   private ManagementJson() {}
 
   private static ObjectMapper mapper(long maxTokens) {
-    StreamReadConstraints limits =
-        StreamReadConstraints.builder()
-            .maxTokenCount(maxTokens)
-            .maxNestingDepth(FieldTable.MAX_DEPTH / 2)
-            .maxStringLength(Integer.MAX_VALUE)
-            .build();
-    return new ObjectMapper(JsonFactory.builder().streamReadConstraints(limits).build())
-        .registerModule(new SimpleModule().addDeserializer(JsonNode.class, new FirstKeyWins()))
-        .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    JsonFactory factory =
+        JsonFactories.limited(
+            limits ->
+                limits
+                    .maxTokenCount(maxTokens)
+                    .maxNestingDepth(FieldTable.MAX_DEPTH / 2)
+                    .maxStringLength(Integer.MAX_VALUE));
+    return JsonMappers.strict(factory)
+        .addModule(new SimpleModule().addDeserializer(JsonNode.class, new FirstKeyWins()))
+        .build();
   }
 
   static JsonNode parse(byte[] text) throws IOException {
@@ -100,22 +101,9 @@ final class ManagementJson {
     }
   }
 
-  /** Returns UTF-8, with escapes for the bytes of a name that is not valid Unicode. */
-  static byte[] bytes(JsonNode node) {
-    try {
-      return SMALL.writeValueAsBytes(node);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-  }
-
-  static ObjectNode object() {
-    return JsonNodeFactory.instance.objectNode();
-  }
-
   /** Returns an object of alternating names and values. */
   static ObjectNode object(@Nullable Object... namesAndValues) {
-    return add(object(), namesAndValues);
+    return add(JsonMappers.object(), namesAndValues);
   }
 
   static ObjectNode add(ObjectNode object, @Nullable Object... namesAndValues) {
@@ -144,7 +132,7 @@ final class ManagementJson {
     } else if (value instanceof FieldValue field) {
       return of(field.value());
     } else if (value instanceof FieldTable table) {
-      ObjectNode object = object();
+      ObjectNode object = JsonMappers.object();
       table.entries().forEach((name, field) -> object.set(name, of(field)));
       return object;
     }

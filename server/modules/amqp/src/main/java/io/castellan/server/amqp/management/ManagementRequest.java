@@ -9,6 +9,7 @@ import io.castellan.server.amqp.broker.Access;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.http.HttpTarget;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
@@ -126,7 +127,7 @@ final class ManagementRequest {
   Fields body() {
     JsonNode json;
     try {
-      json = body.length == 0 ? ManagementJson.object() : ManagementJson.parse(body);
+      json = body.length == 0 ? JsonMappers.object() : ManagementJson.parse(body);
     } catch (StreamConstraintsException e) {
       throw ApiException.badRequest("The JSON has too many values, or is nested too deeply");
     } catch (IOException e) {

@@ -14,6 +14,7 @@ import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.management.NodeReporter.NodeReport;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.metrics.CastellanVersion;
 import java.util.Comparator;
 import java.util.List;
@@ -68,7 +69,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
     Function<StatGroup, ObjectNode> sum =
         stat -> {
           List<StatGroup.Key> keys = vhosts.stream().map(stat::ofVhost).toList();
-          return rates.add(ManagementJson.object(), stat, keys, tally.get(stat, keys));
+          return rates.add(JsonMappers.object(), stat, keys, tally.get(stat, keys));
         };
     long[] objects =
         tally.get(StatGroup.OBJECTS, vhosts.stream().map(StatGroup.OBJECTS::ofVhost).toList());
@@ -99,9 +100,9 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
     ManagementJson.add(
         json,
         "cluster_tags",
-        ManagementJson.object(),
+        JsonMappers.object(),
         "node_tags",
-        ManagementJson.object(),
+        JsonMappers.object(),
         "default_queue_type",
         broker.config().defaultQueueType(),
         "exchange_types",

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.MessageMemory;
+import io.castellan.server.json.JsonMappers;
 import java.io.ByteArrayOutputStream;
 import java.util.ArrayDeque;
 import java.util.Arrays;
@@ -31,7 +32,7 @@ final class StreamedJson implements Iterator<byte[]> {
   private Runnable release = () -> {};
 
   StreamedJson value(JsonNode json) {
-    return add(ManagementJson.bytes(json));
+    return add(JsonMappers.bytes(json));
   }
 
   <T> StreamedJson array(List<T> list, Function<T, ? extends JsonNode> render) {
@@ -43,7 +44,7 @@ final class StreamedJson implements Iterator<byte[]> {
               .mapToObj(
                   i ->
                       i % 2 == 0
-                          ? ManagementJson.bytes(render.apply(list.get(i / 2)))
+                          ? JsonMappers.bytes(render.apply(list.get(i / 2)))
                           : new byte[] {','})
               .iterator());
     }
@@ -52,7 +53,7 @@ final class StreamedJson implements Iterator<byte[]> {
 
   /** Begins an object that has at least one field. {@link #field} adds lists to it. */
   StreamedJson open(ObjectNode fields) {
-    byte[] json = ManagementJson.bytes(fields);
+    byte[] json = JsonMappers.bytes(fields);
     return add(Arrays.copyOf(json, json.length - 1));
   }
 

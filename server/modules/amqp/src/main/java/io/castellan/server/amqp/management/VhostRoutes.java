@@ -9,6 +9,7 @@ import io.castellan.server.amqp.definition.Definition.Permission;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
 import io.castellan.server.amqp.definition.Definitions;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 import java.util.function.Function;
 import org.slf4j.Logger;
@@ -46,7 +47,7 @@ record VhostRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   private Function<Vhost, ObjectNode> renderer(ManagementRequest request, boolean single) {
     StatTotals tally = Await.result(survey.everything(false));
     Rates rates = new Rates(history, request, single);
-    ObjectNode states = ManagementJson.object();
+    ObjectNode states = JsonMappers.object();
     broker
         .members()
         .all()

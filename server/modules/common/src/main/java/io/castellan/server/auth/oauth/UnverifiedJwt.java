@@ -1,8 +1,8 @@
 package io.castellan.server.auth.oauth;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.castellan.server.json.JsonFactories;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  */
 record UnverifiedJwt(
     Map<String, List<String>> header, Map<String, List<String>> claims, boolean signed) {
-  private static final JsonFactory JSON = new JsonFactory();
 
   /** Parses the compact serialization, {@code header.payload.signature}. */
   static UnverifiedJwt parse(String token) throws InvalidTokenException {
@@ -33,7 +32,8 @@ record UnverifiedJwt(
     Map<String, List<String>> fields = new HashMap<>();
     // Accept both Base64 alphabets, as jose4j does.
     String urlSafe = part.replace('+', '-').replace('/', '_');
-    try (JsonParser parser = JSON.createParser(Base64.getUrlDecoder().decode(urlSafe))) {
+    try (JsonParser parser =
+        JsonFactories.DEFAULT.createParser(Base64.getUrlDecoder().decode(urlSafe))) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new InvalidTokenException("The token's header and payload must be JSON objects");
       }

@@ -1,11 +1,9 @@
 package io.castellan.server.console.amqp;
 
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.console.client.ApiValue;
+import io.castellan.server.json.JsonMappers;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeMap;
@@ -15,8 +13,6 @@ import java.util.TreeMap;
  * typed as in JSON, but a string needs quotes only if it would otherwise be read as JSON.
  */
 final class FieldTables {
-  private static final ObjectMapper JSON =
-      new ObjectMapper().enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
 
   private FieldTables() {}
 
@@ -27,11 +23,8 @@ final class FieldTables {
   }
 
   private static JsonNode parse(String text) {
-    try {
-      return text.isBlank() ? TextNode.valueOf(text) : JSON.readTree(text);
-    } catch (JsonProcessingException notJson) {
-      return TextNode.valueOf(text);
-    }
+    JsonNode json = JsonMappers.readOrMissing(JsonMappers.STRICT, text);
+    return json.isMissingNode() ? TextNode.valueOf(text) : json;
   }
 
   static Map<String, String> format(ApiValue table) {

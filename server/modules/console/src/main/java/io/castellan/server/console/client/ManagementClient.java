@@ -2,12 +2,11 @@ package io.castellan.server.console.client;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
 import io.castellan.server.console.common.AmqpLoginException;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -21,7 +20,6 @@ public final class ManagementClient {
   public static final String LOGIN_REFUSED =
       "The AMQP server did not accept this user name and password.";
 
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final String WHOAMI = "/whoami";
 
   private final HttpApi api;
@@ -62,12 +60,12 @@ public final class ManagementClient {
   }
 
   public ApiValue post(String target, Map<String, ?> body) {
-    return parse(call("POST", target, JSON.valueToTree(body).toString()));
+    return parse(call("POST", target, JsonMappers.DEFAULT.valueToTree(body).toString()));
   }
 
   /** Returns whether the resource is new. */
   public boolean put(String target, Map<String, ?> body) {
-    return call("PUT", target, JSON.valueToTree(body).toString()).status() == 201;
+    return call("PUT", target, JsonMappers.DEFAULT.valueToTree(body).toString()).status() == 201;
   }
 
   public void delete(String target) {
@@ -120,12 +118,7 @@ public final class ManagementClient {
   }
 
   private static String reason(HttpApi.Response response) {
-    JsonNode body;
-    try {
-      body = JSON.readTree(response.body());
-    } catch (JsonProcessingException e) {
-      body = MissingNode.getInstance();
-    }
+    JsonNode body = JsonMappers.readOrMissing(JsonMappers.DEFAULT.reader(), response.body());
     String reason = new ApiValue(body).text("reason").strip();
     return (reason.isEmpty() ? "HTTP status " + response.status() : reason)
         + (reason.endsWith(".") ? "" : ".");
@@ -133,7 +126,7 @@ public final class ManagementClient {
 
   private static ApiValue parse(HttpApi.Response response) {
     try {
-      return new ApiValue(JSON.readTree(response.body()));
+      return new ApiValue(JsonMappers.DEFAULT.readTree(response.body()));
     } catch (JsonProcessingException e) {
       throw new ConsoleException(502, "The response of the management API is not JSON.");
     }

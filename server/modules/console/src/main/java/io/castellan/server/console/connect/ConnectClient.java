@@ -2,12 +2,12 @@ package io.castellan.server.console.connect;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -16,7 +16,6 @@ import java.util.concurrent.TimeUnit;
 
 /** Calls the REST API of a Kafka Connect worker. Thread-safe. */
 final class ConnectClient {
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final int MAX_RESPONSE_BYTES = 8 << 20;
   private static final long TURN_WAIT_MS = 250;
 
@@ -43,7 +42,7 @@ final class ConnectClient {
 
   JsonNode get(String target) {
     try {
-      return JSON.readTree(send("GET", target));
+      return JsonMappers.DEFAULT.readTree(send("GET", target));
     } catch (JsonProcessingException e) {
       throw notConnect();
     }

@@ -1,7 +1,7 @@
 package io.castellan.server.console.messages;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import io.castellan.server.json.JsonFactories;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -10,8 +10,6 @@ import org.jspecify.annotations.Nullable;
  * are.
  */
 final class JsonIndenter {
-  private static final JsonFactory JSON =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
   private JsonIndenter() {}
 
@@ -72,7 +70,7 @@ final class JsonIndenter {
   }
 
   private static boolean isJson(String text) {
-    try (JsonParser parser = JSON.createParser(text)) {
+    try (JsonParser parser = JsonFactories.UNCACHED.createParser(text)) {
       if (parser.nextToken() == null) {
         return false;
       }

@@ -1,7 +1,6 @@
 package io.castellan.server.console.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.schemas.RegistryAccess;
@@ -9,6 +8,7 @@ import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.schemas.SchemaLabels;
 import io.castellan.server.console.topics.InternalTopics;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.ParsedSchema;
@@ -39,7 +39,6 @@ import org.jspecify.annotations.Nullable;
 final class RecordDecoder {
   static final String NOT_DECODED = "Some records are not decoded, so a filter may miss them. ";
 
-  private static final ObjectMapper JSON = new ObjectMapper();
   private static final int GUID_HEADER_BYTES = 17;
   private static final int MAX_WARNINGS = 3;
   private static final int MAX_REMEMBERED_FAILURES = 1_000;
@@ -254,7 +253,7 @@ final class RecordDecoder {
           }
         };
     try {
-      JSON.writeValue(out, value);
+      JsonMappers.DEFAULT.writeValue(out, value);
     } catch (IOException e) {
       throw new InvalidDataException(tooLarge());
     }

@@ -1,15 +1,13 @@
 package io.castellan.server.console.schemas;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.node.MissingNode;
+import com.fasterxml.jackson.databind.ObjectReader;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.http.HttpApi;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.SchemaLimits;
@@ -35,11 +33,10 @@ public final class RegistryClient {
   /** The same for calls and parsing together. The first schema of a type also loads a library. */
   private static final long MAX_LOAD_NANOS = TimeUnit.SECONDS.toNanos(15);
 
-  private static final ObjectMapper JSON =
-      new ObjectMapper(
-          JsonFactory.builder()
-              .streamReadConstraints(StreamReadConstraints.builder().maxTokenCount(500_000).build())
-              .build());
+  private static final ObjectReader JSON =
+      JsonMappers.lenient(JsonFactories.limited(limits -> limits.maxTokenCount(500_000)))
+          .build()
+          .reader();
 
   private final Transport transport;
   private final SchemaCache cache;
@@ -231,12 +228,7 @@ public final class RegistryClient {
     spentNanos += System.nanoTime() - startNanos;
     String text = response.body();
     receivedChars += text.length();
-    JsonNode json;
-    try {
-      json = JSON.readTree(text);
-    } catch (JsonProcessingException e) {
-      json = MissingNode.getInstance();
-    }
+    JsonNode json = JsonMappers.readOrMissing(JSON, text);
     if (response.status() / 100 != 2) {
       throw failure(
           response.status(), json.path("message").asText("HTTP status " + response.status()));

@@ -3,10 +3,9 @@ package io.castellan.server.console.web;
 import com.fasterxml.jackson.annotation.JsonAutoDetect;
 import com.fasterxml.jackson.annotation.PropertyAccessor;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import java.io.UncheckedIOException;
 
 /**
@@ -21,17 +20,9 @@ public final class ApiJson {
   private static final int MAX_TOKENS = 200_000;
 
   static final ObjectMapper MAPPER =
-      JsonMapper.builder()
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
+      JsonMappers.strict(JsonFactories.limited(limits -> limits.maxTokenCount(MAX_TOKENS)))
           .visibility(PropertyAccessor.IS_GETTER, JsonAutoDetect.Visibility.NONE)
           .build();
-
-  static {
-    MAPPER
-        .getFactory()
-        .setStreamReadConstraints(
-            StreamReadConstraints.builder().maxTokenCount(MAX_TOKENS).build());
-  }
 
   private ApiJson() {}
 

@@ -19,13 +19,14 @@ import com.fasterxml.jackson.databind.exc.UnrecognizedPropertyException;
 import com.fasterxml.jackson.databind.introspect.Annotated;
 import com.fasterxml.jackson.databind.introspect.AnnotatedParameter;
 import com.fasterxml.jackson.databind.introspect.NopAnnotationIntrospector;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -51,7 +52,7 @@ final class HttpParameterBinder {
   private static final Set<Class<?>> WITH_DEFAULT = Set.of(boolean.class, List.class, Map.class);
 
   private static final ObjectMapper BINDER =
-      JsonMapper.builder()
+      JsonMappers.lenient(JsonFactories.DEFAULT.copy())
           .annotationIntrospector(new NullRules())
           .addModule(new SimpleModule().setDeserializerModifier(new ScalarRules()))
           .build();

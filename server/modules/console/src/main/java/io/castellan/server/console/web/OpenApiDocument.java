@@ -3,6 +3,7 @@ package io.castellan.server.console.web;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.metrics.CastellanVersion;
 import java.lang.reflect.RecordComponent;
 import java.util.Arrays;
@@ -16,7 +17,7 @@ final class OpenApiDocument {
   private OpenApiDocument() {}
 
   static String of(ConsoleRoutes routes, String apiPath) {
-    ObjectNode root = ApiJson.MAPPER.createObjectNode().put("openapi", "3.1.0");
+    ObjectNode root = JsonMappers.object().put("openapi", "3.1.0");
     root.putObject("info")
         .put("title", "Castellan console API")
         .put("version", "1")
@@ -49,7 +50,7 @@ final class OpenApiDocument {
     JavaType input = ApiJson.MAPPER.constructType(route.inputType());
     boolean hasBody = route.method().equals("POST") || route.method().equals("PUT");
     ArrayNode parameters = operation.putArray("parameters");
-    ObjectNode body = ApiJson.MAPPER.createObjectNode().put("type", "object");
+    ObjectNode body = JsonMappers.object().put("type", "object");
     for (RecordComponent component : route.inputType().getRecordComponents()) {
       boolean inPath = route.hasPathVariable(component.getName());
       if (hasBody && !inPath) {
@@ -117,7 +118,7 @@ final class OpenApiDocument {
   }
 
   private static ObjectNode schema(JavaType type) {
-    ObjectNode schema = ApiJson.MAPPER.createObjectNode();
+    ObjectNode schema = JsonMappers.object();
     Class<?> raw = type.getRawClass();
     if (type.isCollectionLikeType() || type.isArrayType()) {
       schema.put("type", "array").set("items", schema(type.getContentType()));

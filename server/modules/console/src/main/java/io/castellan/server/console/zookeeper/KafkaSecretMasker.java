@@ -1,16 +1,15 @@
 package io.castellan.server.console.zookeeper;
 
-import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -32,15 +31,9 @@ final class KafkaSecretMasker {
   private static final Pattern QUOTA_VALUE = Pattern.compile("[0-9.E+-]{1,30}");
 
   private static final ObjectMapper JSON =
-      JsonMapper.builder()
+      JsonMappers.strict(JsonFactories.limited(limits -> limits.maxTokenCount(10_000)))
           .enable(StreamReadFeature.STRICT_DUPLICATE_DETECTION)
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .build();
-
-  static {
-    JSON.getFactory()
-        .setStreamReadConstraints(StreamReadConstraints.builder().maxTokenCount(10_000).build());
-  }
 
   private KafkaSecretMasker() {}
 

@@ -4,9 +4,7 @@ import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
-import com.fasterxml.jackson.core.util.Separators;
+import io.castellan.server.json.JsonFactories;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.util.HexFormat;
@@ -31,10 +29,7 @@ public record ZnodeDataView(
   private static final int MAX_JSON_DEPTH = 32;
 
   private static final JsonFactory JSON =
-      JsonFactory.builder()
-          .streamReadConstraints(
-              StreamReadConstraints.builder().maxNestingDepth(MAX_JSON_DEPTH).build())
-          .build();
+      JsonFactories.limited(limits -> limits.maxNestingDepth(MAX_JSON_DEPTH));
 
   /** A format in which the console displays a znode's data. */
   public enum Format {
@@ -91,12 +86,7 @@ public record ZnodeDataView(
     StringWriter out = new StringWriter();
     try (JsonParser parser = JSON.createParser(text);
         JsonGenerator generator = JSON.createGenerator(out)) {
-      generator.setPrettyPrinter(
-          new DefaultPrettyPrinter(
-              Separators.createDefaultInstance()
-                  .withObjectFieldValueSpacing(Separators.Spacing.AFTER)
-                  .withObjectEmptySeparator("")
-                  .withArrayEmptySeparator("")));
+      generator.setPrettyPrinter(JsonFactories.prettyPrinter());
       JsonToken token = parser.nextToken();
       if (token == null || !token.isStructStart()) {
         return null;

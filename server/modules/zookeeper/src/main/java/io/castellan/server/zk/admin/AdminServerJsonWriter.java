@@ -1,8 +1,8 @@
 package io.castellan.server.zk.admin;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.DefaultPrettyPrinter;
+import io.castellan.server.json.JsonFactories;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -12,7 +12,6 @@ import org.jspecify.annotations.Nullable;
 
 /** Writes JSON in the layout of Apache ZooKeeper's AdminServer. */
 final class AdminServerJsonWriter {
-  private static final JsonFactory JSON = new JsonFactory();
 
   private AdminServerJsonWriter() {}
 
@@ -24,7 +23,7 @@ final class AdminServerJsonWriter {
    */
   static String of(Map<String, ?> object) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator out = JSON.createGenerator(text)) {
+    try (JsonGenerator out = JsonFactories.DEFAULT.createGenerator(text)) {
       out.setPrettyPrinter(new DefaultPrettyPrinter());
       write(out, object);
     } catch (IOException e) {

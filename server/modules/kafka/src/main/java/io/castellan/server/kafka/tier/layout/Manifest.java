@@ -1,12 +1,11 @@
 package io.castellan.server.kafka.tier.layout;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.EnumMap;
@@ -29,7 +28,6 @@ record Manifest(
     boolean compressed,
     KeyRing.@Nullable Wrapped encryption) {
 
-  private static final JsonFactory JSON = new JsonFactory();
   private static final int MAX_DEPTH = 8;
 
   /**
@@ -45,40 +43,38 @@ record Manifest(
     return compressed || encryption != null;
   }
 
-  byte[] toJson(RemoteSegment segment) throws IOException {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (JsonGenerator json = JSON.createGenerator(bytes)) {
-      json.writeStartObject();
-      json.writeStringField("version", "1");
-      json.writeObjectFieldStart("chunkIndex");
-      chunks.write(json);
-      json.writeEndObject();
-      json.writeObjectFieldStart("segmentIndexes");
-      for (IndexType type : IndexType.values()) {
-        Range range = indexes.get(type);
-        if (range == null) {
-          json.writeNullField(type.field);
-        } else {
-          json.writeObjectFieldStart(type.field);
-          json.writeNumberField("position", range.position());
-          json.writeNumberField("size", range.size());
-          json.writeEndObject();
-        }
-      }
-      json.writeEndObject();
-      json.writeBooleanField("compression", compressed);
-      if (encryption != null) {
-        json.writeObjectFieldStart("encryption");
-        json.writeStringField("dataKey", encryption.dataKey());
-        json.writeStringField("aad", encryption.aad());
+  byte[] toJson(RemoteSegment segment) {
+    return JsonFactories.writeObject(json -> writeFields(json, segment));
+  }
+
+  private void writeFields(JsonGenerator json, RemoteSegment segment) throws IOException {
+    json.writeStringField("version", "1");
+    json.writeObjectFieldStart("chunkIndex");
+    chunks.write(json);
+    json.writeEndObject();
+    json.writeObjectFieldStart("segmentIndexes");
+    for (IndexType type : IndexType.values()) {
+      Range range = indexes.get(type);
+      if (range == null) {
+        json.writeNullField(type.field);
+      } else {
+        json.writeObjectFieldStart(type.field);
+        json.writeNumberField("position", range.position());
+        json.writeNumberField("size", range.size());
         json.writeEndObject();
       }
-      json.writeObjectFieldStart("remoteLogSegmentMetadata");
-      writeMetadata(json, segment);
-      json.writeEndObject();
+    }
+    json.writeEndObject();
+    json.writeBooleanField("compression", compressed);
+    if (encryption != null) {
+      json.writeObjectFieldStart("encryption");
+      json.writeStringField("dataKey", encryption.dataKey());
+      json.writeStringField("aad", encryption.aad());
       json.writeEndObject();
     }
-    return bytes.toByteArray();
+    json.writeObjectFieldStart("remoteLogSegmentMetadata");
+    writeMetadata(json, segment);
+    json.writeEndObject();
   }
 
   private void writeMetadata(JsonGenerator json, RemoteSegment segment) throws IOException {
@@ -111,7 +107,7 @@ record Manifest(
 
   private static Map<String, String> fields(String key, byte[] bytes) throws IOException {
     Map<String, String> fields = new HashMap<>();
-    try (JsonParser json = JSON.createParser(bytes)) {
+    try (JsonParser json = JsonFactories.DEFAULT.createParser(bytes)) {
       json.nextToken();
       flatten(json, "", 0, fields);
     } catch (IOException | IllegalArgumentException e) {

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.security.ResourcePattern;
 import io.castellan.server.kafka.security.ResourceType;
 import java.nio.charset.StandardCharsets;
@@ -36,7 +37,7 @@ public final class AclChangeNotificationZnode {
     if (!pattern.prefixed()) {
       return (type + ":" + pattern.name()).getBytes(StandardCharsets.UTF_8);
     }
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeStringField("resourceType", type);

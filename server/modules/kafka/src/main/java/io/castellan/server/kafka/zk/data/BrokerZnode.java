@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.metadata.BrokerEndpoint;
 import io.castellan.server.kafka.metadata.FeatureRange;
 import java.util.ArrayList;
@@ -63,7 +64,7 @@ public record BrokerZnode(
             .filter(endpoint -> endpoint.securityProtocol().equals(PLAINTEXT))
             .findFirst()
             .orElse(null);
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           if (format.brokerVersion() >= 5) {
             json.writeObjectFieldStart("features");

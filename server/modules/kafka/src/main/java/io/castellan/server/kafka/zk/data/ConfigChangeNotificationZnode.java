@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,7 +24,7 @@ public final class ConfigChangeNotificationZnode {
    * @param entityPath the changed entity, such as {@code topics/t} or {@code brokers/<default>}
    */
   public static byte[] encode(String entityPath) {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 2);
           json.writeStringField("entity_path", entityPath);

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,7 +26,7 @@ public record ControllerZnode(int brokerId, long timestampMs, int kraftControlle
 
   /** Encodes the {@code /controller} znode in format version 2. */
   public byte[] encode() {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 2);
           json.writeNumberField("brokerid", brokerId);

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.data;
 
 import io.castellan.server.auth.Principal;
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.security.DelegationToken;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -39,7 +40,7 @@ public final class DelegationTokenZnode {
 
   /** Encodes a delegation token as znode data in format version 3. */
   public static byte[] encode(DelegationToken token) {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", VERSION);
           json.writeStringField("owner", ConfigPaths.sanitize(token.owner().toString()));

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.zk.data;
 
 import io.castellan.server.config.dynamic.ConfigEntity;
+import io.castellan.server.json.JsonFactories;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -37,7 +38,7 @@ public final class EntityConfigZnode {
   }
 
   public static byte[] encode(Map<String, String> config) {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeObjectFieldStart("config");

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,7 @@ public record FeatureZnode(boolean enabled, Map<String, Integer> maxLevels) {
    */
   public byte[] encode(KafkaZnodeSchemaVersions format) {
     int version = Math.max(1, format.featureVersion());
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeObjectFieldStart("features");
           for (var feature : new TreeMap<>(maxLevels).entrySet()) {

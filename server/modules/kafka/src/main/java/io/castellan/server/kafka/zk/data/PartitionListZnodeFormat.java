@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.common.TopicPartition;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ public final class PartitionListZnodeFormat {
   private PartitionListZnodeFormat() {}
 
   public static byte[] encode(List<TopicPartition> partitions) {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeArrayFieldStart("partitions");

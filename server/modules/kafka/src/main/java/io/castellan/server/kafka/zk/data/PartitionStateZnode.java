@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.metadata.PartitionState;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,7 @@ public final class PartitionStateZnode {
   }
 
   public static byte[] encode(PartitionState state, KafkaZnodeSchemaVersions format) {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("controller_epoch", state.controllerEpoch());
           json.writeNumberField("leader", state.leader());

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.common.TopicPartition;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -16,7 +17,7 @@ public record ReassignmentZnode(Map<TopicPartition, List<Integer>> targets) {
   public static final String PATH = "/admin/reassign_partitions";
 
   public byte[] encode() {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeArrayFieldStart("partitions");

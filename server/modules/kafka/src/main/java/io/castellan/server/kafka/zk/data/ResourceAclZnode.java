@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.zk.data;
 
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.security.KafkaAclEntry;
 import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.security.ResourcePattern;
@@ -56,7 +57,7 @@ public final class ResourceAclZnode {
 
   /** Encodes a resource's ACL entries in format version 1. */
   public static byte[] encode(Collection<KafkaAclEntry> entries) {
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeNumberField("version", 1);
           json.writeArrayFieldStart("acls");

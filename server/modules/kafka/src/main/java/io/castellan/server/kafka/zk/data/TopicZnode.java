@@ -2,6 +2,7 @@ package io.castellan.server.kafka.zk.data;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.castellan.kafka.protocol.Uuid;
+import io.castellan.server.json.JsonFactories;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
 import io.castellan.server.kafka.metadata.TopicAssignment;
 import io.castellan.server.kafka.metadata.TopicImage;
@@ -27,7 +28,7 @@ public final class TopicZnode {
   public static byte[] encode(TopicAssignment topic) {
     SortedMap<Integer, ReplicaAssignment> partitions = topic.partitions();
     Uuid topicId = topic.topicId();
-    return ZnodeJsonWriter.writeObject(
+    return JsonFactories.writeObject(
         json -> {
           json.writeObjectFieldStart("partitions");
           for (var partition : partitions.entrySet()) {

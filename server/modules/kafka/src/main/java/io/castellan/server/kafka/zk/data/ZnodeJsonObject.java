@@ -1,9 +1,9 @@
 package io.castellan.server.kafka.zk.data;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
+import io.castellan.server.json.JsonFactories;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -17,12 +17,6 @@ import org.jspecify.annotations.Nullable;
  * Depth and size are bounded by the parser and by the znode size limit.
  */
 final class ZnodeJsonObject {
-  /**
-   * Jackson's caching of field names is disabled. Topic znodes use thousands of partition numbers
-   * as field names, so the cache costs more than it saves.
-   */
-  static final JsonFactory FACTORY =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
 
   private final String path;
   private final Map<String, Object> values;
@@ -46,7 +40,7 @@ final class ZnodeJsonObject {
     if (data == null || data.length == 0) {
       throw new MalformedKafkaZnodeException(path, "no data; expected: JSON");
     }
-    try (JsonParser parser = FACTORY.createParser(data)) {
+    try (JsonParser parser = JsonFactories.UNCACHED.createParser(data)) {
       parser.nextToken();
       Object value = value(path, parser);
       return value == null ? false : value;

@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.api;
 
 import io.castellan.server.http.HttpRouter;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.SchemaType;
 import io.castellan.server.schemas.registry.core.RegistryChange;
@@ -16,8 +17,8 @@ public final class RegistryApi {
       new HttpRouter<>();
 
   public RegistryApi() {
-    query("GET", "", request -> RegistryResponse.of(RegistryJson.object()));
-    query("POST", "", request -> RegistryResponse.of(RegistryJson.object()));
+    query("GET", "", request -> RegistryResponse.of(JsonMappers.object()));
+    query("POST", "", request -> RegistryResponse.of(JsonMappers.object()));
     query("GET", "contexts", SchemaApiRoutes::contexts);
     query("GET", "schemas", SchemaApiRoutes::list);
     query(

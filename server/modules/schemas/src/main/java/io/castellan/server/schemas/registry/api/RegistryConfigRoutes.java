@@ -1,12 +1,12 @@
 package io.castellan.server.schemas.registry.api;
 
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.registry.api.RegistryUser.Operation;
 import io.castellan.server.schemas.registry.core.Configs;
 import io.castellan.server.schemas.registry.core.Contexts;
 import io.castellan.server.schemas.registry.core.Modes;
 import io.castellan.server.schemas.registry.core.Proposal;
 import io.castellan.server.schemas.registry.core.RegistryChange;
-import io.castellan.server.schemas.registry.core.RegistryJson;
 
 /** The routes of configs and modes. Every client may read those of a context. */
 final class RegistryConfigRoutes {
@@ -48,7 +48,7 @@ final class RegistryConfigRoutes {
   }
 
   private static RegistryResponse reply(String mode) {
-    return RegistryResponse.of(RegistryJson.object().put("mode", mode));
+    return RegistryResponse.of(JsonMappers.object().put("mode", mode));
   }
 
   private static String toRead(RegistryRequest request) {

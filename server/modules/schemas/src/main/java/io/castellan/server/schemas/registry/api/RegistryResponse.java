@@ -2,8 +2,8 @@ package io.castellan.server.schemas.registry.api;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.registry.core.RegistryException;
-import io.castellan.server.schemas.registry.core.RegistryJson;
 import java.io.ByteArrayOutputStream;
 import java.util.Iterator;
 import java.util.List;
@@ -20,7 +20,7 @@ public record RegistryResponse(int status, Supplier<Iterator<byte[]>> chunks, bo
   private static final int CHUNK_BYTES = 32 << 10;
 
   static RegistryResponse of(JsonNode value) {
-    return of(200, RegistryJson.bytes(value));
+    return of(200, JsonMappers.bytes(value));
   }
 
   static RegistryResponse of(int status, byte[] body) {
@@ -28,8 +28,8 @@ public record RegistryResponse(int status, Supplier<Iterator<byte[]>> chunks, bo
   }
 
   public static RegistryResponse of(RegistryException refusal) {
-    ObjectNode error = RegistryJson.object().put("error_code", refusal.code());
-    return of(refusal.status(), RegistryJson.bytes(error.put("message", refusal.getMessage())));
+    ObjectNode error = JsonMappers.object().put("error_code", refusal.code());
+    return of(refusal.status(), JsonMappers.bytes(error.put("message", refusal.getMessage())));
   }
 
   static <T> RegistryResponse list(List<T> items, Function<T, JsonNode> view) {
@@ -68,7 +68,7 @@ public record RegistryResponse(int status, Supplier<Iterator<byte[]>> chunks, bo
         if (next > 0) {
           chunk.write(',');
         }
-        chunk.writeBytes(RegistryJson.bytes(view.apply(items.get(next))));
+        chunk.writeBytes(JsonMappers.bytes(view.apply(items.get(next))));
       }
       ended = next == items.size();
       if (ended) {

@@ -3,7 +3,7 @@ package io.castellan.server.schemas.registry.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.schemas.registry.core.RegistryJson;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.registry.core.ResolvingParser;
 import io.castellan.server.schemas.registry.core.Version;
 import java.util.List;
@@ -23,7 +23,7 @@ final class SchemaViews {
   }
 
   static ObjectNode place(Version version) {
-    return RegistryJson.object().put("subject", version.subject()).put("version", version.number());
+    return JsonMappers.object().put("subject", version.subject()).put("version", version.number());
   }
 
   static ObjectNode schema(RegistryRequest request, Version version) {

@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.api;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.registry.api.RegistryUser.Operation;
 import io.castellan.server.schemas.registry.core.Deletions;
 import io.castellan.server.schemas.registry.core.Modes;
@@ -82,7 +83,7 @@ final class SubjectRoutes {
             RegistryResponse.of(
                 proposal.differsFrom(version)
                     ? SchemaViews.version(request, version)
-                    : RegistryJson.object()
+                    : JsonMappers.object()
                         .put("id", version.id())
                         .put("version", version.number())
                         .put("guid", version.guid().toString())));
@@ -101,7 +102,7 @@ final class SubjectRoutes {
           proposal.incompatibilities(
               List.of(request.state.require(subject, request.version(4), false)));
     }
-    ObjectNode result = RegistryJson.object().put("is_compatible", reasons.isEmpty());
+    ObjectNode result = JsonMappers.object().put("is_compatible", reasons.isEmpty());
     if (request.flag("verbose")) {
       result.set("messages", RegistryJson.of(reasons));
     }

@@ -2,6 +2,7 @@ package io.castellan.server.schemas.registry.core;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.CompatibilityLevel;
 import java.util.List;
 import java.util.Locale;
@@ -23,7 +24,7 @@ public record Configs(RegistryState state) {
 
   /** Returns a scope's config with what it inherits. */
   public ObjectNode effective(String scope) {
-    ObjectNode config = RegistryJson.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
+    ObjectNode config = JsonMappers.object().put(LEVEL, CompatibilityLevel.BACKWARD.name());
     for (String source : List.of(Contexts.GLOBAL, Contexts.of(scope), scope)) {
       config.remove("alias");
       ObjectNode stored = state.setting(key(source));
@@ -71,12 +72,12 @@ public record Configs(RegistryState state) {
   /** Sets the fields that a request has, and keeps the others. The result is what was set. */
   public RegistryChange<ObjectNode> update(String scope, ObjectNode request) {
     new Modes(state).requireWritable(scope);
-    ObjectNode changes = RegistryJson.object();
+    ObjectNode changes = JsonMappers.object();
     copy(request, STRINGS, JsonNode::isTextual, "a string", changes);
     copy(request, BOOLEANS, JsonNode::isBoolean, "true or false", changes);
     copy(request, OBJECTS, JsonNode::isObject, "an object", changes);
     ObjectNode stored = state.setting(key(scope));
-    ObjectNode value = stored == null ? RegistryJson.object() : stored.deepCopy();
+    ObjectNode value = stored == null ? JsonMappers.object() : stored.deepCopy();
     if (!scope.isEmpty()) {
       value.put("subject", scope);
     }
@@ -88,7 +89,7 @@ public record Configs(RegistryState state) {
       value.put(LEVEL, name);
       changes.put("compatibility", name);
     }
-    if (RegistryJson.bytes(value).length > MAX_BYTES) {
+    if (JsonMappers.bytes(value).length > MAX_BYTES) {
       throw new RegistryException(
           RegistryException.INVALID_CONFIG, "The config is larger than " + MAX_BYTES + " bytes");
     }

@@ -1,5 +1,6 @@
 package io.castellan.server.schemas.registry.core;
 
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.registry.core.RegistryChange.Entry;
 import java.util.ArrayList;
 import java.util.List;
@@ -33,7 +34,7 @@ public record Deletions(RegistryState state) {
       records.addAll(
           state.records(
               new Key(Key.Type.DELETE_SUBJECT, subject, 0),
-              RegistryJson.object().put("subject", subject).put("version", last)));
+              JsonMappers.object().put("subject", subject).put("version", last)));
     }
     removeSettings(subject, records);
     return new RegistryChange<>(records, false, doomed.stream().map(Version::number).toList());

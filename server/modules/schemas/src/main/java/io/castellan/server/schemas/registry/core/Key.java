@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.core;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.SchemaLimits;
 import java.util.Comparator;
 
@@ -54,14 +55,14 @@ record Key(Key.Type type, String subject, int version) implements Comparable<Key
 
   /** Returns the key as Confluent's registry spells it. */
   byte[] bytes() {
-    ObjectNode key = RegistryJson.object().put("keytype", type.name());
+    ObjectNode key = JsonMappers.object().put("keytype", type.name());
     if (type != Type.NOOP || !subject.isEmpty()) {
       key.put("subject", subject.isEmpty() ? null : subject);
     }
     if (type == Type.SCHEMA) {
       key.put("version", version);
     }
-    return RegistryJson.bytes(key.put("magic", type == Type.SCHEMA ? 1 : 0));
+    return JsonMappers.bytes(key.put("magic", type == Type.SCHEMA ? 1 : 0));
   }
 
   @Override

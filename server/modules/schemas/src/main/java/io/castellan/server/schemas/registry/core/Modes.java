@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.core;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -74,7 +75,7 @@ public record Modes(RegistryState state) {
       }
     }
     ObjectNode stored = state.setting(key(scope));
-    ObjectNode value = stored == null ? RegistryJson.object() : stored.deepCopy();
+    ObjectNode value = stored == null ? JsonMappers.object() : stored.deepCopy();
     if (!scope.isEmpty()) {
       value.put("subject", scope);
     }

@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.core;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.CompatibilityLevel;
 import io.castellan.server.schemas.InvalidSchemaException;
 import io.castellan.server.schemas.ParsedSchema;
@@ -66,7 +67,7 @@ public final class Proposal {
     }
     return latest
         .schema()
-        .writeTo(RegistryJson.object())
+        .writeTo(JsonMappers.object())
         .setAll(request.deepCopy().retain("metadata", "ruleSet"));
   }
 

@@ -2,18 +2,16 @@ package io.castellan.server.schemas.registry.core;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonFactories;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.SchemaLimits;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import org.jspecify.annotations.Nullable;
 
 /** The JSON of requests and of the topic's records. */
@@ -22,21 +20,13 @@ public final class RegistryJson {
   private static final int MAX_TOKENS = 100_000;
 
   private static final ObjectMapper MAPPER =
-      new ObjectMapper(
-              JsonFactory.builder()
-                  .streamReadConstraints(
-                      StreamReadConstraints.builder()
-                          .maxTokenCount(MAX_TOKENS)
-                          .maxNestingDepth(SchemaLimits.MAX_DEPTH)
-                          .build())
-                  .build())
-          .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+      JsonMappers.strict(
+              JsonFactories.limited(
+                  limits ->
+                      limits.maxTokenCount(MAX_TOKENS).maxNestingDepth(SchemaLimits.MAX_DEPTH)))
+          .build();
 
   private RegistryJson() {}
-
-  public static ObjectNode object() {
-    return MAPPER.createObjectNode();
-  }
 
   /** Converts a string, a number or a list of them. */
   public static JsonNode of(Object value) {
@@ -63,7 +53,7 @@ public final class RegistryJson {
 
   /** Returns the field {@code id} of an object that may be too large or broken later on, or 0. */
   static int findId(byte[] bytes) {
-    try (JsonParser parser = new JsonFactory().createParser(bytes)) {
+    try (JsonParser parser = JsonFactories.DEFAULT.createParser(bytes)) {
       parser.nextToken();
       for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
         parser.nextToken();
@@ -80,20 +70,12 @@ public final class RegistryJson {
 
   /** Parses what {@link #text} has returned. */
   static ObjectNode parse(@Nullable String text) {
-    return text == null ? object() : parse(text.getBytes(UTF_8));
-  }
-
-  public static byte[] bytes(JsonNode value) {
-    try {
-      return MAPPER.writeValueAsBytes(value);
-    } catch (JsonProcessingException e) {
-      throw new UncheckedIOException(e);
-    }
+    return text == null ? JsonMappers.object() : parse(text.getBytes(UTF_8));
   }
 
   /** Returns an object in its compact form, or null if it is empty or absent. */
   static @Nullable String text(JsonNode object) {
-    return object.isEmpty() ? null : new String(bytes(object), UTF_8);
+    return object.isEmpty() ? null : new String(JsonMappers.bytes(object), UTF_8);
   }
 
   /** Returns a field that must be a string. */

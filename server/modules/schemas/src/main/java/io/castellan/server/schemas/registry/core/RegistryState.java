@@ -3,6 +3,7 @@ package io.castellan.server.schemas.registry.core;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.SchemaReference;
 import io.castellan.server.schemas.registry.core.RegistryChange.Entry;
 import java.util.ArrayList;
@@ -254,7 +255,7 @@ public final class RegistryState {
   private static long size(Key key, ObjectNode setting) {
     return ENTRY_BYTES
         + size(key.subject())
-        + (long) TREE_FACTOR * RegistryJson.bytes(setting).length;
+        + (long) TREE_FACTOR * JsonMappers.bytes(setting).length;
   }
 
   /** A string takes two bytes for each character unless all are Latin-1. */
@@ -280,7 +281,7 @@ public final class RegistryState {
               + new String(key.bytes(), UTF_8)
               + ", and does not overwrite it. Correct it. A tombstone also frees the key, but loses what the record holds");
     }
-    byte[] encoded = value == null ? null : RegistryJson.bytes(value);
+    byte[] encoded = value == null ? null : JsonMappers.bytes(value);
     try {
       // With what it inherits, a value can exceed a limit that its request has met.
       if (encoded != null) {
@@ -440,7 +441,7 @@ public final class RegistryState {
 
   /** Returns the records that preserve the highest id. */
   public synchronized List<Entry> maxIdRecords() {
-    return records(Key.MAX_ID, RegistryJson.object().put("id", maxId()));
+    return records(Key.MAX_ID, JsonMappers.object().put("id", maxId()));
   }
 
   public synchronized int subjectCount() {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.schemas.SchemaReference;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
@@ -139,7 +140,7 @@ public final class Schema {
     if (metadata == null && ruleSet == null) {
       return "";
     }
-    ObjectNode both = RegistryJson.object();
+    ObjectNode both = JsonMappers.object();
     both.set("metadata", RegistryJson.parse(metadata));
     both.set("ruleSet", RegistryJson.parse(ruleSet));
     return Objects.requireNonNullElse(RegistryJson.text(essence(both)), "");
@@ -148,7 +149,7 @@ public final class Schema {
   /** Sorts the fields, and drops those that are null, false or empty, as their defaults are. */
   private static JsonNode essence(JsonNode node) {
     if (node.isArray()) {
-      ArrayNode items = RegistryJson.object().arrayNode();
+      ArrayNode items = JsonMappers.object().arrayNode();
       node.forEach(item -> items.add(essence(item)));
       return items;
     }
@@ -159,7 +160,7 @@ public final class Schema {
         fields.put(field.getKey(), value);
       }
     }
-    return node.isObject() ? RegistryJson.object().setAll(fields) : node;
+    return node.isObject() ? JsonMappers.object().setAll(fields) : node;
   }
 
   /** Returns a digest of a text that is safe to compare in place of the text. */

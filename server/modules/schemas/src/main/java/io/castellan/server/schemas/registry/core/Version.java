@@ -1,6 +1,7 @@
 package io.castellan.server.schemas.registry.core;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import io.castellan.server.json.JsonMappers;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -42,7 +43,7 @@ public record Version(
   /** Returns the value of this version's record. */
   ObjectNode value() {
     ObjectNode value =
-        RegistryJson.object().put("subject", subject).put("version", number).put("id", id);
+        JsonMappers.object().put("subject", subject).put("version", number).put("id", id);
     if (!guid.equals(schema.digest) || foreign || !schema.contract().isEmpty()) {
       value.put("guid", guid.toString());
     }

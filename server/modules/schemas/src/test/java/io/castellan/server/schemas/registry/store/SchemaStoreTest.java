@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.server.heap.StateBudget;
+import io.castellan.server.json.JsonMappers;
 import io.castellan.server.lane.ManualClock;
 import io.castellan.server.schemas.registry.core.Deletions;
 import io.castellan.server.schemas.registry.core.Modes;
 import io.castellan.server.schemas.registry.core.Proposal;
 import io.castellan.server.schemas.registry.core.RegistryChange;
 import io.castellan.server.schemas.registry.core.RegistryException;
-import io.castellan.server.schemas.registry.core.RegistryJson;
 import io.castellan.server.schemas.registry.core.RegistryState;
 import java.nio.file.Path;
 import java.util.List;
@@ -36,7 +36,7 @@ class SchemaStoreTest {
 
   private int register(SchemaStore store, String name) {
     ObjectNode request =
-        RegistryJson.object()
+        JsonMappers.object()
             .put("schema", "{\"type\":\"fixed\",\"size\":1,\"name\":\"" + name + "\"}");
     return run(store, state -> new Proposal(state, "s" + name.length(), request, false).register())
         .id();
