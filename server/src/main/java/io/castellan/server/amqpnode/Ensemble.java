@@ -27,7 +27,6 @@ import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.CreateMode;
-import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.message.Create;
@@ -359,18 +358,6 @@ final class Ensemble implements AutoCloseable {
     public void onConnected(ZkSessionCredentials session) {
       connects.release();
     }
-
-    @Override
-    public void onDisconnected() {}
-
-    @Override
-    public void onExpired() {}
-
-    @Override
-    public void onAuthFailed() {}
-
-    @Override
-    public void onEvent(EventType type, String path) {}
 
     @Override
     public void close() {

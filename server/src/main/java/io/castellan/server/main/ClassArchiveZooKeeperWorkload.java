@@ -10,7 +10,6 @@ import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.CreateMode;
-import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.data.Acl;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -90,16 +89,4 @@ final class ClassArchiveZooKeeperWorkload implements ZkSessionEventListener {
   public void onConnected(ZkSessionCredentials session) {
     connected.complete(session);
   }
-
-  @Override
-  public void onDisconnected() {}
-
-  @Override
-  public void onExpired() {}
-
-  @Override
-  public void onAuthFailed() {}
-
-  @Override
-  public void onEvent(EventType type, String path) {}
 }

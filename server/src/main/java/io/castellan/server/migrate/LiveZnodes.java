@@ -16,10 +16,8 @@ import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkOperationResult;
-import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.CreateMode;
-import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.Create;
 import io.castellan.zk.protocol.message.Delete;
@@ -72,7 +70,7 @@ final class LiveZnodes implements Znodes, AutoCloseable {
             servers,
             settings.withMaxReceivedBytes(MAX_RESPONSE_BYTES),
             Runnable::run,
-            new IgnoredEvents());
+            ZkSessionEventListener.IGNORE);
   }
 
   /** Runs a standalone server without ports on a data directory, and opens a session with it. */
@@ -240,23 +238,5 @@ final class LiveZnodes implements Znodes, AutoCloseable {
   @Override
   public void close() {
     zk.close();
-  }
-
-  /** A lost session shows in the results of the operations, and no watch is set. */
-  private static final class IgnoredEvents implements ZkSessionEventListener {
-    @Override
-    public void onConnected(ZkSessionCredentials session) {}
-
-    @Override
-    public void onDisconnected() {}
-
-    @Override
-    public void onExpired() {}
-
-    @Override
-    public void onAuthFailed() {}
-
-    @Override
-    public void onEvent(EventType type, String path) {}
   }
 }

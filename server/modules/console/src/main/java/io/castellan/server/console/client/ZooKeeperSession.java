@@ -11,9 +11,7 @@ import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkOperationResult;
-import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
-import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
@@ -217,7 +215,7 @@ public final class ZooKeeperSession implements AutoCloseable {
         ZkClientConnectionConfig.tcp(transport, addresses),
         settings,
         Runnable::run,
-        new IgnoredEvents());
+        ZkSessionEventListener.IGNORE);
   }
 
   /** Closes the given ZooKeeper client if it is still the current one. */
@@ -240,26 +238,5 @@ public final class ZooKeeperSession implements AutoCloseable {
   public synchronized void close() {
     closed = true;
     disconnect(client);
-  }
-
-  /**
-   * Ignores all ZooKeeper session events. The console sets no watches, and it learns of failures
-   * from the results of its operations.
-   */
-  private static final class IgnoredEvents implements ZkSessionEventListener {
-    @Override
-    public void onConnected(ZkSessionCredentials session) {}
-
-    @Override
-    public void onDisconnected() {}
-
-    @Override
-    public void onExpired() {}
-
-    @Override
-    public void onAuthFailed() {}
-
-    @Override
-    public void onEvent(EventType type, String path) {}
   }
 }

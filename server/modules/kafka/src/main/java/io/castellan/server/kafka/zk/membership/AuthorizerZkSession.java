@@ -18,7 +18,6 @@ import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
@@ -147,11 +146,6 @@ public final class AuthorizerZkSession implements AutoCloseable {
   }
 
   private final class SessionEventHandler implements ZkSessionEventListener {
-    @Override
-    public void onConnected(ZkSessionCredentials session) {}
-
-    @Override
-    public void onDisconnected() {}
 
     @Override
     public void onExpired() {

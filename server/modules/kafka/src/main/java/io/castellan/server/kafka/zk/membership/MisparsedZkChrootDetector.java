@@ -11,9 +11,7 @@ import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
 import io.castellan.server.zkclient.ZkOperationResult;
-import io.castellan.server.zkclient.ZkSessionCredentials;
 import io.castellan.server.zkclient.ZkSessionEventListener;
-import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import io.castellan.zk.protocol.message.GetData;
 import java.util.concurrent.BlockingQueue;
@@ -30,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * comment}, Apache Kafka treats the comment as part of the chroot. Runs on the startup thread,
  * before the broker exists.
  */
-public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
+public final class MisparsedZkChrootDetector {
   private static final Logger log = LoggerFactory.getLogger(MisparsedZkChrootDetector.class);
 
   private final BlockingQueue<Runnable> tasks = new LinkedBlockingQueue<>();
@@ -81,7 +79,8 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
             .withLogin(ZkClientSaslLoginLoader.find());
     long deadline =
         System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(connect.connectionTimeoutMs());
-    try (ZkClient client = ZkClient.start(servers, settings, tasks::add, this)) {
+    try (ZkClient client =
+        ZkClient.start(servers, settings, tasks::add, ZkSessionEventListener.IGNORE)) {
       while (true) {
         client.getData(connect.chroot() + ClusterIdZnode.PATH, false, result -> response = result);
         ZkOperationResult<GetData.Response> result = await(deadline, connect);
@@ -116,22 +115,4 @@ public final class MisparsedZkChrootDetector implements ZkSessionEventListener {
     response = null;
     return result;
   }
-
-  // ZooKeeper session events are ignored, because any connection problem shows in the result of the
-  // one read request.
-
-  @Override
-  public void onConnected(ZkSessionCredentials session) {}
-
-  @Override
-  public void onDisconnected() {}
-
-  @Override
-  public void onExpired() {}
-
-  @Override
-  public void onAuthFailed() {}
-
-  @Override
-  public void onEvent(EventType type, String path) {}
 }
