@@ -3,7 +3,6 @@ package io.castellan.server.console.web;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpTarget;
-import io.netty.handler.codec.http.QueryStringDecoder;
 import io.netty.handler.codec.http.cookie.Cookie;
 import io.netty.handler.codec.http.cookie.ServerCookieDecoder;
 import java.nio.charset.StandardCharsets;
@@ -61,7 +60,7 @@ final class WebRequest {
 
   /** Returns the request's URL path, without percent-decoding it. */
   String rawPath() {
-    return new QueryStringDecoder(uri()).rawPath();
+    return uri().split("[?#]", 2)[0];
   }
 
   /** Returns whether the request is for the JSON API or for /metrics, and so expects no HTML. */
