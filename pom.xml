@@ -52,6 +52,7 @@
     <json-schema-validator.version>2.0.8</json-schema-validator.version>
     <cel.version>0.15.0</cel.version>
     <aws-sdk.version>2.61.7</aws-sdk.version>
+    <httpcore.version>5.4.3</httpcore.version>
     <jose4j.version>0.9.7</jose4j.version>
     <re2j.version>1.8</re2j.version>
     <picocli.version>4.7.7</picocli.version>
@@ -167,6 +168,12 @@
         <groupId>software.amazon.awssdk</groupId>
         <artifactId>apache5-client</artifactId>
         <version>${aws-sdk.version}</version>
+      </dependency>
+      <!-- HTTP/1.1 for outgoing requests; it loads with the first one. The version must be the one that AWS's SDK brings. -->
+      <dependency>
+        <groupId>org.apache.httpcomponents.core5</groupId>
+        <artifactId>httpcore5</artifactId>
+        <version>${httpcore.version}</version>
       </dependency>
       <!-- Stores derived state, such as coordinator checkpoints, with a write-ahead log. It is maintained by its author, and
            its classes load when the first store is opened, so it adds nothing to the start. Its dependencies are version

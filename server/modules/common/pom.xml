@@ -119,11 +119,9 @@
         </exclusion>
       </exclusions>
     </dependency>
-    <!-- HTTP/1.1 for outgoing requests; it loads with the first one. The version must be the one that AWS's SDK brings. -->
     <dependency>
       <groupId>org.apache.httpcomponents.core5</groupId>
       <artifactId>httpcore5</artifactId>
-      <version>5.4.3</version>
     </dependency>
     <dependency>
       <groupId>org.bitbucket.b_c</groupId>

@@ -205,6 +205,7 @@ class ArchitectureTest {
                         "server.derived",
                         "server.heap",
                         "server.http",
+                        "server.json",
                         "server.kafkaclient",
                         "server.lag",
                         "server.lane",
@@ -284,7 +285,7 @@ class ArchitectureTest {
                 .that(not(in("server.kafka.tier.s3")))
                 .should()
                 .dependOnClassesThat()
-                .resideInAnyPackage("software.amazon..", "org.apache.hc.."),
+                .resideInAnyPackage("software.amazon.."),
             "server.kafka.tier",
             "software.amazon.awssdk.regions.Region region;"),
         new Rule(
@@ -428,7 +429,36 @@ class ArchitectureTest {
             in("server.kafkaclient", "server.kafka.replication.fetcher")
                 .or(simpleName("RequestEncoder"))
                 .or(simpleName("ClassArchiveKafkaWorkload")),
-            "new " + messages + "Produce.Request(null, (short) 0, 0, null)"));
+            "new " + messages + "Produce.Request(null, (short) 0, 0, null)"),
+        onlyUsedIn(
+            "BlockingHttpClient is the HTTP client",
+            "org\\.apache\\.hc\\..*|java\\.net\\.http\\..*|.*\\.Https?URLConnection",
+            in("server.http", "server.kafka.tier.s3"),
+            "java.net.http.HttpClient"),
+        onlyUsedIn(
+            "one package parses HTTP requests and their targets",
+            "io\\.netty\\.handler\\.codec\\.http\\.[A-Z].*",
+            in("server.http"),
+            "io.netty.handler.codec.http.QueryStringDecoder"),
+        onlyUsedIn(
+            "ZooKeeper and the broker do not load Jackson's data binding",
+            ".*\\.jackson\\.databind\\..*|.*\\.JsonMappers",
+            in("server.json", "server.amqp", "server.amqpnode", "server.console", "server.schemas"),
+            "com.fasterxml.jackson.databind.JsonNode"),
+        onlyCreatedIn(
+            "one package configures Jackson",
+            "com\\.fasterxml\\..*\\.(JsonFactory(Builder)?|ObjectMapper|JsonMapper)",
+            in("server.json"),
+            "com.fasterxml.jackson.databind.json.JsonMapper.builder()"));
+  }
+
+  private static Rule onlyUsedIn(
+      String reason, String typeRegex, DescribedPredicate<JavaClass> owners, String violation) {
+    return new Rule(
+        reason,
+        noClasses().that(not(owners)).should().dependOnClassesThat().haveNameMatching(typeRegex),
+        "server.kafka",
+        violation + " used;");
   }
 
   private static Rule onlyCreatedIn(
@@ -438,10 +468,12 @@ class ArchitectureTest {
         noClasses()
             .that(in("server").and(not(owners)))
             .should()
-            .callConstructorWhere(
+            .callCodeUnitWhere(
                 describe(
                     "creates " + typeRegex,
-                    call -> call.getTargetOwner().getName().matches(typeRegex))),
+                    call ->
+                        call.getName().matches("<init>|builder")
+                            && call.getTargetOwner().getName().matches(typeRegex))),
         "server.amqp",
         "Object value = " + violation + ";");
   }

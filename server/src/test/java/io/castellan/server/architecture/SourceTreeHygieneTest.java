@@ -95,6 +95,15 @@ class SourceTreeHygieneTest {
   }
 
   @Test
+  void onlyAuthorizationHeaderHandlesBasicCredentials() {
+    assertEquals(
+        List.of(),
+        linesWith(
+            Pattern.compile("(?i)\"Basic \""),
+            file -> isMainCode(file) && !file.endsWith("http/AuthorizationHeader.java")));
+  }
+
+  @Test
   void hasNoMachineSpecificPaths() {
     Pattern machinePath =
         Pattern.compile("/wo" + "rk/|\\.\\./sha" + "red/|/ro" + "ot/|bri" + "ef\\.md");
