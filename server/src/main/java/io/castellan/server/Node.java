@@ -14,6 +14,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logging.Audience;
+import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ConsoleService;
@@ -105,6 +106,7 @@ public final class Node implements AutoCloseable {
     BooleanSupplier amqpIsDown = () -> false;
     HttpApi managementApi = null;
     Function<String, @Nullable Boolean> amqpTopics = topic -> null;
+    List<ServerMetricsReader> amqpMetrics = List.of();
     if (config.amqp() != null) {
       if (config.broker() != null) {
         KafkaExposure.warn(config.broker(), config.kraft());
@@ -121,6 +123,7 @@ public final class Node implements AutoCloseable {
       amqpIsDown = () -> !amqp.isRunning();
       managementApi = amqp::callApi;
       amqpTopics = amqp::usesTopic;
+      amqpMetrics = List.of(amqp::readMetrics);
     }
     SchemaRegistryConfig registry = config.schemaRegistry();
     HttpApi registryApi =
@@ -138,6 +141,7 @@ public final class Node implements AutoCloseable {
             managementApi,
             registryApi);
     console.setAmqpTopics(amqpTopics);
+    console.setAmqpMetrics(amqpMetrics);
   }
 
   private <T extends Service> T add(T server) {

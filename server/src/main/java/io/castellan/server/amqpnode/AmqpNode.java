@@ -12,6 +12,7 @@ import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.net.SharedPort;
 import io.castellan.server.service.BrokerService;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -185,24 +187,34 @@ public final class AmqpNode implements Service {
 
   /** Returns whether AMQP clients are served. Any thread may call this. */
   public boolean isRunning() {
+    return app() != null;
+  }
+
+  private @Nullable App app() {
     NodeControl node = control;
-    return node != null && node.app() != null;
+    return node == null ? null : node.app();
   }
 
   /** Calls the management API for the node's console. It blocks. */
   public HttpApi.Response callApi(HttpApi.Request request) throws IOException {
-    NodeControl node = control;
-    App app = node == null ? null : node.app();
+    App app = app();
     if (app == null) {
       throw new IOException("the AMQP server is not running");
     }
     return app.management().call(request);
   }
 
+  /** Starts reading the metrics. There are none while the application is stopped. */
+  public CompletableFuture<MetricsSnapshot> readMetrics() {
+    App app = app();
+    return app == null
+        ? CompletableFuture.completedFuture(MetricsSnapshot.EMPTY)
+        : app.management().readMetrics();
+  }
+
   /** Returns whether a stream or a queue uses a topic, or null while the application is stopped. */
   public @Nullable Boolean usesTopic(String topic) {
-    NodeControl node = control;
-    App app = node == null ? null : node.app();
+    App app = app();
     return app == null ? null : app.usesTopic(topic);
   }
 

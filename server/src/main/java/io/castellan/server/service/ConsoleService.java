@@ -60,6 +60,7 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
   private volatile @Nullable String transition = "the server is starting";
   private volatile @Nullable ConsoleServer server;
   private volatile Function<String, @Nullable Boolean> amqpTopics = topic -> null;
+  private volatile List<ServerMetricsReader> amqpMetrics = List.of();
 
   /**
    * Creates a console that is not listening yet.
@@ -209,7 +210,7 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
 
   @Override
   public List<ServerMetricsReader> metrics() {
-    List<ServerMetricsReader> sources = new ArrayList<>();
+    List<ServerMetricsReader> sources = new ArrayList<>(amqpMetrics);
     ServerMetricsReader controllerMetrics = controller == null ? null : controller.metrics();
     if (controllerMetrics != null) {
       sources.add(controllerMetrics);
@@ -223,6 +224,10 @@ public final class ConsoleService implements Service, LocalServerStatusProvider 
       sources.add(broker.metrics());
     }
     return sources;
+  }
+
+  public void setAmqpMetrics(List<ServerMetricsReader> sources) {
+    amqpMetrics = sources;
   }
 
   /**

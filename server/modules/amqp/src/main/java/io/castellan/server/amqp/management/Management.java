@@ -8,6 +8,7 @@ import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.http.HttpListener;
 import io.castellan.server.http.HttpRequestHandler;
+import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.ListenerTlsMode;
 import io.castellan.server.tls.TlsContext;
@@ -17,6 +18,7 @@ import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
@@ -182,6 +184,13 @@ public final class Management implements HttpApi, AutoCloseable {
     // The console shows rates also while the management port is closed.
     gateway().sampler().start();
     return gateway().call(request);
+  }
+
+  /** Starts reading the node's metrics for the console, with or without the Prometheus plug-in. */
+  public CompletableFuture<MetricsSnapshot> readMetrics() {
+    return closed
+        ? CompletableFuture.completedFuture(MetricsSnapshot.EMPTY)
+        : gateway().readMetrics();
   }
 
   private synchronized ManagementHandler gateway() {

@@ -12,12 +12,14 @@ import io.castellan.server.http.BufferedHttpBody;
 import io.castellan.server.http.HttpApi;
 import io.castellan.server.http.HttpCall;
 import io.castellan.server.lane.BoundedWorkerPool;
+import io.castellan.server.metrics.MetricsSnapshot;
 import java.net.InetAddress;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.Semaphore;
 import org.jspecify.annotations.Nullable;
@@ -109,6 +111,16 @@ final class ManagementHandler implements AutoCloseable {
     } finally {
       reply.body().release();
     }
+  }
+
+  CompletableFuture<MetricsSnapshot> readMetrics() {
+    CompletableFuture<MetricsSnapshot> result = new CompletableFuture<>();
+    if (!pool.tryExecute(
+        () -> result.completeAsync(new Metrics(broker, reporter)::sums, Runnable::run))) {
+      result.completeExceptionally(
+          new RejectedExecutionException("the AMQP management API is busy or stopping"));
+    }
+    return result;
   }
 
   void scrape(HttpCall call) {

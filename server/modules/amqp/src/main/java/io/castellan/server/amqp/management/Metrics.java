@@ -47,8 +47,19 @@ final class Metrics {
     boolean detailed = call.path().endsWith("/detailed");
     perObject =
         detailed || call.path().endsWith("/per-object") || broker.config().prometheusPerObject();
-    addIdentity(detailed ? "detailed" : perObject ? "per-object" : "aggregated");
     List<String> vhosts = detailed ? call.parameters().getOrDefault("vhost", List.of()) : List.of();
+    call.respondInChunks(
+        PrometheusExposition.CONTENT_TYPE,
+        PrometheusExposition.format(read(detailed, vhosts), !detailed).chunks());
+  }
+
+  /** Returns the node's sums, which name no queue or client, whatever the config says. */
+  MetricsSnapshot sums() {
+    return read(false, List.of());
+  }
+
+  private MetricsSnapshot read(boolean detailed, List<String> vhosts) {
+    addIdentity(detailed ? "detailed" : perObject ? "per-object" : "aggregated");
     List<Owned> queues =
         Await.result(reporter.queues()).queues().stream()
             .flatMap(
@@ -70,9 +81,7 @@ final class Metrics {
       addQueues(queues);
       addClients(connections);
     }
-    call.respondInChunks(
-        PrometheusExposition.CONTENT_TYPE,
-        PrometheusExposition.format(new MetricsSnapshot(families), !detailed).chunks());
+    return new MetricsSnapshot(families);
   }
 
   private void addIdentity(String endpoint) {

@@ -67,7 +67,7 @@ public final class PrometheusExposition {
 
   private static MetricsSnapshot onReadFailure(Throwable cause) {
     log.warn(
-        "Failed to read the metrics of the broker or the ZooKeeper server; they are missing from this Prometheus scrape reason={}",
+        "Failed to read a server's metrics; they are missing from this Prometheus scrape reason={}",
         cause.toString());
     return MetricsSnapshot.EMPTY;
   }
