@@ -36,7 +36,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.job }} has {{ $value }} active controllers instead of 1."
-          description: "Check that the brokers can reach ZooKeeper, and that the job scrapes every broker of one cluster."
+          description: "Check that ZooKeeper or the KRaft quorum has a leader, and that the job scrapes every broker and controller of one cluster."
       - alert: KafkaPartitionsOffline
         expr: sum by (job) (kafka_controller_kafkacontroller_offlinepartitionscount) > 0
         for: 1m
@@ -219,3 +219,137 @@ groups:
         annotations:
           summary: "The data tree of {{ $labels.instance }} differs from the one that its transactions were computed on."
           description: "Read the server log, and check the disk and memory of that host."
+  - name: castellan-kraft
+    rules:
+      - alert: KRaftNoLeader
+        expr: kafka_server_raft_metrics_current_leader < 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} knows no leader of the controller quorum."
+          description: "Start a majority of the voters, and check that this node can reach their controller listeners."
+      - alert: KRaftBrokersFenced
+        expr: max by (job) (kafka_controller_kafkacontroller_fencedbrokercount) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} brokers of {{ $labels.job }} are fenced."
+          description: "The active controller's log names them. Start them, or remove retired ones with kafka-cluster.sh unregister."
+      - alert: KRaftMetadataLagging
+        expr: max by (job) (kafka_server_raft_metrics_high_watermark) - on (job) group_right () kafka_server_raft_metrics_log_end_offset > 1000
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is {{ $value }} records behind the metadata log."
+          description: "Check its metadata disk and its connection to the active controller."
+      - alert: KRaftElectionsFrequent
+        expr: max by (job) (changes(kafka_server_raft_metrics_current_epoch[30m])) > 3
+        labels:
+          severity: warning
+        annotations:
+          summary: "The controller quorum of {{ $labels.job }} has held more than 3 elections in 30 minutes."
+          description: "Look for network loss, slow disks or long JVM pauses."
+  - name: castellan-amqp
+    rules:
+      - alert: AmqpMemoryAlarm
+        expr: rabbitmq_alarms_memory_used_watermark{job=~"castellan.*"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is short of memory, which blocks publishers on every node."
+          description: "Drain queues, or raise -Xmx."
+      - alert: AmqpDiskAlarm
+        expr: rabbitmq_alarms_free_disk_space_watermark{job=~"castellan.*"} > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is below disk_free_limit, which blocks publishers on every node."
+          description: "Drain queues, or enlarge the volume."
+      - alert: AmqpNodesUnreachable
+        expr: max by (job) (rabbitmq_unreachable_cluster_peers_count{job=~"castellan.*"}) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} AMQP nodes of {{ $labels.job }} are stopped or unreachable."
+          description: "rabbitmqctl cluster_status shows which nodes run. Start the others, or remove lost ones with forget_cluster_node."
+      - alert: AmqpBacklogGrowing
+        expr: sum by (job) (deriv(rabbitmq_queue_messages_ready{job=~"castellan.*"}[10m])) > 10
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The queues of {{ $labels.job }} have grown by more than 10 messages per second for 30 minutes."
+          description: "Find the queue with rabbitmqctl list_queues name type messages consumers, and add consumers. A stream grows until its retention applies."
+  - name: castellan-tiered-storage
+    rules:
+      - alert: TieredUploadsFailing
+        expr: rate(kafka_server_brokertopicmetrics_remotecopyerrors_total{topic=""}[5m]) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot upload segments, so its disk is filling."
+          description: "The broker log names the partitions and the cause."
+      - alert: TieredUploadLagGrowing
+        expr: deriv(kafka_server_brokertopicmetrics_remotecopylagbytes{topic=""}[30m]) > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The data that awaits upload on {{ $labels.instance }} has grown for an hour."
+          description: "Check the store, the upload quotas and the leaders of __remote_log_metadata."
+      - alert: TieredReadsFailing
+        expr: rate(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic=""}[5m]) > 0
+        for: 10m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot read remote segments."
+          description: "The broker log names the partitions. Make the store reachable, or restore the object."
+      - alert: TieredDeletesFailing
+        expr: rate(kafka_server_brokertopicmetrics_remotedeleteerrors_total{topic=""}[15m]) > 0
+        for: 30m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} cannot delete expired remote segments."
+          description: "Check the broker's permissions in the store."
+      - alert: TieredSegmentsOrphaned
+        expr: kafka_log_remote_remotelogmanager_remoteorphansegments > 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} keeps {{ $value }} remote segments that nothing refers to."
+          description: "castellan remote-orphans lists them. After a restore or a lost disk, they may be the only copy."
+  - name: castellan-schema-registry
+    rules:
+      - alert: SchemaRegistryUnavailable
+        expr: castellan_schema_registry_available == 0
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The schema registry on {{ $labels.instance }} cannot read its topic."
+          description: "Check that _schemas has a leader and, with ACLs, that the brokers are super users."
+      - alert: SchemaRegistryRequestsFailing
+        expr: rate(castellan_schema_registry_failed_requests_total[5m]) > 0
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The schema registry on {{ $labels.instance }} keeps responding with server errors."
+          description: "Check that _schemas has a leader and enough in-sync replicas."
+      - alert: SchemaRegistryRecordsSkipped
+        expr: delta(castellan_schema_registry_skipped_records[15m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The schema registry on {{ $labels.instance }} has skipped records of its topic."
+          description: "The log gives their offsets. Look for another program that writes to the topic."

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.firststart.FirstStart;
+import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.lane.Clock;
@@ -53,11 +54,17 @@ class MetricNamesTest {
   private MetricsTestWorkload workload;
   private MetricsSnapshot kraftMetrics;
   private MetricsSnapshot tieredMetrics;
+  private String consoleScrape;
 
   @BeforeAll
   void startCluster(@TempDir Path dir) throws Exception {
     kraftMetrics = readKraftMetrics(dir.resolve("kraft"));
     tieredMetrics = readTieredMetrics(Files.createDirectory(dir.resolve("tiered")));
+    try (AllFeaturesNode node = new AllFeaturesNode(dir.resolve("all"))) {
+      WebConsoleTestClient console = new WebConsoleTestClient(node.consolePort());
+      await(() -> console.get("/metrics").body().contains("castellan_schema_registry_available"));
+      consoleScrape = console.get("/metrics").body();
+    }
     System.setProperty(PrometheusAddress.PORT_PROPERTY, "0");
     System.setProperty(PrometheusAddress.HOST_PROPERTY, "127.0.0.1");
     try {
@@ -164,12 +171,18 @@ class MetricNamesTest {
   }
 
   @Test
+  void consoleExportsAmqpSumsEvenIfThePluginIsSetToPerObject() {
+    assertTrue(consoleScrape.contains("\nrabbitmq_queue_messages_ready 0"), consoleScrape);
+  }
+
+  @Test
   void metricsDocumentationMatchesRegisteredMetrics() throws IOException {
     String page =
         MetricsDocumentationGenerator.render(
             cluster.brokerMetrics().read().join(),
             kraftMetrics,
             tieredMetrics,
+            consoleScrape,
             cluster.zooKeeperMetrics().read().join());
     if (Boolean.getBoolean(UPDATE)) {
       Files.writeString(PAGE, page);

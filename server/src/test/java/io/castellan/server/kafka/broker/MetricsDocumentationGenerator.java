@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.regex.Pattern;
 
-/** Generates {@code docs/metrics.md} from the metrics of a running broker and ZooKeeper server. */
+/** Generates {@code docs/metrics.md} from the metrics of running servers. */
 final class MetricsDocumentationGenerator {
   private MetricsDocumentationGenerator() {}
 
@@ -24,6 +25,7 @@ final class MetricsDocumentationGenerator {
       MetricsSnapshot broker,
       MetricsSnapshot kraft,
       MetricsSnapshot tiered,
+      String scrape,
       MetricsSnapshot zooKeeper) {
     StringBuilder page =
         new StringBuilder(
@@ -48,8 +50,26 @@ final class MetricsDocumentationGenerator {
         "\n## Tiered storage\n\nA broker with [tiered storage](tiered-storage.md) has these in addition.\n");
     appendKafka(
         page, tiered.families().stream().filter(family -> !shared.contains(key(family))).toList());
+    page.append("\n## Schema registry\n");
+    appendScraped(page, scrape, "castellan_schema_registry_");
+    page.append(
+        "\n## AMQP\n\nThese are a node's sums. AMQP's own endpoint also has them [for each object](amqp-management.md#prometheus).\n");
+    appendScraped(page, scrape, "rabbitmq_");
     appendZooKeeper(page, zooKeeper);
     return page.toString();
+  }
+
+  /** Appends a table of the families with this prefix, which have no MBeans. */
+  private static void appendScraped(StringBuilder page, String scrape, String prefix) {
+    page.append("\n| Prometheus | Type | Meaning |\n|---|---|---|\n");
+    Pattern.compile("# HELP (" + prefix + "\\w+) (.*)\n# TYPE \\1 (\\w+)")
+        .matcher(scrape)
+        .results()
+        .map(
+            family ->
+                "| `%s` | %s | %s |\n".formatted(family.group(1), family.group(3), family.group(2)))
+        .sorted()
+        .forEach(page::append);
   }
 
   private static String key(MetricsSnapshot.Family family) {

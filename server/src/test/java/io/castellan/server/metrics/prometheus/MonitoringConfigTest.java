@@ -3,13 +3,14 @@ package io.castellan.server.metrics.prometheus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.junit.jupiter.api.Assumptions.abort;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.broker.AllFeaturesNode;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.lane.Clock;
@@ -32,8 +33,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -43,13 +44,38 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Tests the files in {@code config/monitoring} with a real Prometheus server, which scrapes a
- * broker and a three-member ensemble.
+ * broker and a three-member ensemble, or a KRaft node with every optional feature.
  */
 class MonitoringConfigTest {
   private static final Path CONFIG = Path.of("..", "config", "monitoring");
   private static final Pattern ALERT_QUERY =
       Pattern.compile("(?m)^ +expr: (.+) (?:[<>]|[!=]=) [\\d.]+$");
+  private static final Predicate<String> OPTIONAL_FEATURE =
+      Pattern.compile("_raft_|fenced|rabbitmq_|_remote|schema_registry").asPredicate();
   private static final int MEMBERS = 3;
+
+  /**
+   * An alert, its series, and two hours each of healthy and faulty values in promtool's notation.
+   */
+  private static final String FAULTS =
+      """
+      KRaftNoLeader kafka_server_raft_metrics_current_leader 0x120 -1x120
+      KRaftBrokersFenced kafka_controller_kafkacontroller_fencedbrokercount 0x120 1x120
+      KRaftMetadataLagging kafka_server_raft_metrics_log_end_offset 0+100x120 12000x120
+      KRaftElectionsFrequent kafka_server_raft_metrics_current_epoch 9x120 9+1x120
+      AmqpMemoryAlarm rabbitmq_alarms_memory_used_watermark 0x120 1x120
+      AmqpDiskAlarm rabbitmq_alarms_free_disk_space_watermark 0x120 1x120
+      AmqpNodesUnreachable rabbitmq_unreachable_cluster_peers_count 0x120 1x120
+      AmqpBacklogGrowing rabbitmq_queue_messages_ready 900x120 900+900x120
+      TieredUploadsFailing kafka_server_brokertopicmetrics_remotecopyerrors_total 9x120 9+1x120
+      TieredUploadLagGrowing kafka_server_brokertopicmetrics_remotecopylagbytes 9x120 9+9000x120
+      TieredReadsFailing kafka_server_brokertopicmetrics_remotefetcherrors_total 9x120 9+1x120
+      TieredDeletesFailing kafka_server_brokertopicmetrics_remotedeleteerrors_total 9x120 9+1x120
+      TieredSegmentsOrphaned kafka_log_remote_remotelogmanager_remoteorphansegments 0x120 1x120
+      SchemaRegistryUnavailable castellan_schema_registry_available 1x120 0x120
+      SchemaRegistryRequestsFailing castellan_schema_registry_failed_requests_total 9x120 9+1x120
+      SchemaRegistryRecordsSkipped castellan_schema_registry_skipped_records 9x120 9+1x120
+      """;
 
   private final HttpClient http = HttpClient.newHttpClient();
   private final int prometheusPort = FreePorts.free();
@@ -61,13 +87,8 @@ class MonitoringConfigTest {
   @SuppressWarnings("try")
   @Test
   @Tag("slow")
-  void everyDashboardAndAlertQueryReturnsData() throws Exception {
-    Optional<Path> program = findOnPath("prometheus");
-    assumeTrue(
-        program.isPresent(),
-        "prometheus is not on the PATH; install the Debian package prometheus");
-    List<String> queries = new ArrayList<>(dashboardQueries());
-    queries.addAll(alertQueries());
+  void queriesOfKafkaAndZooKeeperReturnData() throws Exception {
+    Path program = program("prometheus");
     try (TestEnsemble ensemble =
         new TestEnsemble(dir, MEMBERS, 0)
             .with(
@@ -89,21 +110,79 @@ class MonitoringConfigTest {
         for (long id = 1; id <= MEMBERS; id++) {
           ports.add(ensemble.prometheusPort(id));
         }
-        Process prometheus = startPrometheus(program.orElseThrow(), ports);
+
         try (MetricsTestWorkload unused =
             new MetricsTestWorkload("127.0.0.1:" + broker.address(0).getPort())) {
-          long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-          while (!queries.isEmpty() && prometheus.isAlive() && System.nanoTime() < deadline) {
-            queries.removeIf(this::returnsData);
-            TimeUnit.MILLISECONDS.sleep(100);
-          }
-          assertEquals(List.of(), queries, Files.readString(dir.resolve("prometheus.log")));
-          assertTrue(
-              get("/api/v1/rules").contains("KafkaPartitionsOffline"), "the rules were not loaded");
-        } finally {
-          prometheus.destroyForcibly().waitFor();
+          assertReturnData(program, ports, OPTIONAL_FEATURE.negate());
         }
       }
+    }
+  }
+
+  @Test
+  @Tag("slow")
+  void queriesOfOptionalFeaturesReturnDataFromTheConsole() throws Exception {
+    Path program = program("prometheus");
+    try (AllFeaturesNode node = new AllFeaturesNode(dir)) {
+      node.readFromRemoteSegment();
+      assertReturnData(program, List.of(node.consolePort()), OPTIONAL_FEATURE);
+    }
+  }
+
+  @Test
+  void alertsOfOptionalFeaturesFireOnlyOnTheirFault() throws Exception {
+    assertEquals(alertQueries().stream().filter(OPTIONAL_FEATURE).count(), FAULTS.lines().count());
+    Files.copy(CONFIG.resolve("alerts.yml"), dir.resolve("alerts.yml"));
+    Path tests =
+        Files.writeString(
+            dir.resolve("faults.yml"),
+            "rule_files: [alerts.yml]\ntests:\n"
+                + FAULTS.lines().map(MonitoringConfigTest::ruleTest).collect(Collectors.joining()));
+    Process promtool =
+        new ProcessBuilder(program("promtool").toString(), "test", "rules", tests.toString())
+            .redirectErrorStream(true)
+            .start();
+    String output = new String(promtool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, promtool.waitFor(), output);
+  }
+
+  private static String ruleTest(String fault) {
+    String[] words = fault.split(" ", 3);
+    return """
+        - interval: 1m
+          input_series:
+            - series: kafka_server_raft_metrics_high_watermark{job="castellan",instance="leader"}
+              values: 0+100x240
+            - series: %s{job="castellan",instance="node"}
+              values: %s
+          promql_expr_test:
+            - expr: ALERTS
+              eval_time: 2h
+              exp_samples: []
+            - expr: count by (alertname) (ALERTS{alertstate="firing"})
+              eval_time: 4h
+              exp_samples: [{labels: '{alertname="%s"}', value: 1}]
+        """
+        .formatted(words[1], words[2], words[0]);
+  }
+
+  private void assertReturnData(Path program, List<Integer> ports, Predicate<String> selected)
+      throws Exception {
+    List<String> queries = new ArrayList<>(dashboardQueries());
+    queries.addAll(alertQueries());
+    queries.removeIf(selected.negate());
+    Process prometheus = startPrometheus(program, ports);
+    try {
+      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
+      while (!queries.isEmpty() && prometheus.isAlive() && System.nanoTime() < deadline) {
+        queries.removeIf(this::returnsData);
+        TimeUnit.MILLISECONDS.sleep(100);
+      }
+      assertEquals(List.of(), queries, Files.readString(dir.resolve("prometheus.log")));
+      assertTrue(
+          get("/api/v1/rules").contains("KafkaPartitionsOffline"), "the rules were not loaded");
+    } finally {
+      prometheus.destroyForcibly().waitFor();
     }
   }
 
@@ -203,10 +282,12 @@ class MonitoringConfigTest {
         .join();
   }
 
-  private static Optional<Path> findOnPath(String program) {
+  private static Path program(String program) {
     return Stream.of(System.getenv().getOrDefault("PATH", "").split(File.pathSeparator, -1))
         .map(directory -> Path.of(directory, program))
         .filter(Files::isExecutable)
-        .findFirst();
+        .findFirst()
+        .orElseGet(
+            () -> abort(program + " is not on the PATH; install the Debian package prometheus"));
   }
 }
