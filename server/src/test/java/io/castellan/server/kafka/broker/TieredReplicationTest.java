@@ -39,25 +39,7 @@ class TieredReplicationTest {
     config.put("replica.fetch.backoff.ms", "50");
     try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, config);
         Admin admin = cluster.admin()) {
-      await(() -> admin.describeCluster().nodes().get().size() == 3);
-      admin
-          .createTopics(
-              List.of(
-                  new NewTopic("__remote_log_metadata", Map.of(0, List.of(2)))
-                      .configs(Map.of("min.insync.replicas", "1")),
-                  new NewTopic("t", Map.of(0, List.of(0, 1)))
-                      .configs(
-                          Map.of(
-                              "min.insync.replicas",
-                              "1",
-                              "unclean.leader.election.enable",
-                              "true",
-                              "remote.storage.enable",
-                              "true",
-                              "local.retention.bytes",
-                              "1"))))
-          .all()
-          .get();
+      createTopics(admin);
       produce(cluster, 5);
       await(() -> describe(admin).isr().size() == 2);
       if (diverges) {
@@ -86,6 +68,34 @@ class TieredReplicationTest {
       cluster.stop(1);
       await(() -> describe(admin).leader() != null && describe(admin).leader().id() == 0);
       assertEquals(end + 1, offset(admin, OffsetSpec.latest()));
+      assertEquals(0, offset(admin, OffsetSpec.forTimestamp(0)));
+    }
+  }
+
+  /** A restore leaves the leader in this state if the store has later epochs than the backup. */
+  @Test
+  void followerRejoinsALeaderThatHasNoEpochsForItsRemoteSegments(@TempDir Path dir)
+      throws Exception {
+    Map<String, String> config =
+        TieredStorageTest.config(Files.createDirectory(dir.resolve("store")));
+    try (ThreeBrokerTestCluster cluster = new ThreeBrokerTestCluster(dir, config);
+        Admin admin = cluster.admin()) {
+      createTopics(admin);
+      cluster.stop(1);
+      produce(cluster, 5);
+      set(admin, "local.retention.ms", "1");
+      await(() -> offset(admin, OffsetSpec.earliestLocal()) == 5);
+      cluster.stop(0);
+      Files.delete(cluster.directory(0).resolve("t-0/leader-epoch-checkpoint"));
+
+      cluster.start(0);
+      await(() -> offset(admin, OffsetSpec.latest()) == 5);
+      cluster.start(1);
+
+      await(() -> describe(admin).isr().size() == 2);
+      produce(cluster, 1);
+      cluster.stop(0);
+      assertEquals(6, offset(admin, OffsetSpec.latest()));
       assertEquals(0, offset(admin, OffsetSpec.forTimestamp(0)));
     }
   }
@@ -124,6 +134,28 @@ class TieredReplicationTest {
       await(() -> orphans(cluster) == 1);
       assertTrue(Files.exists(object));
     }
+  }
+
+  private static void createTopics(Admin admin) throws Exception {
+    await(() -> admin.describeCluster().nodes().get().size() == 3);
+    admin
+        .createTopics(
+            List.of(
+                new NewTopic("__remote_log_metadata", Map.of(0, List.of(2)))
+                    .configs(Map.of("min.insync.replicas", "1")),
+                new NewTopic("t", Map.of(0, List.of(0, 1)))
+                    .configs(
+                        Map.of(
+                            "min.insync.replicas",
+                            "1",
+                            "unclean.leader.election.enable",
+                            "true",
+                            "remote.storage.enable",
+                            "true",
+                            "local.retention.bytes",
+                            "1"))))
+        .all()
+        .get();
   }
 
   private static long orphans(ThreeBrokerTestCluster cluster) throws Exception {

@@ -179,18 +179,38 @@ record RemoteReader(TierContext context, RemotePartition partition, LogView view
 
   /** Returns the state after the segment that has an offset in one of the leader's epochs. */
   LogPrefix prefixThrough(long offset, int leaderEpoch) throws IOException {
-    RemoteSegment segment = context.currentSegments(partition).find(leaderEpoch, offset);
-    if (segment == null) {
-      throw new IOException(
-          "No remote segment has the offset " + offset + " in leader epoch " + leaderEpoch);
+    RemoteSegments segments = context.currentSegments(partition);
+    RemoteSegment segment = segments.find(leaderEpoch, offset);
+    if (segment != null) {
+      String epochs = new String(context.storage.leaderEpochs(segment), StandardCharsets.UTF_8);
+      return new LogPrefix(
+          segment.endOffset() + 1, LeaderEpochFileCache.parse(epochs), producerSnapshot(segment));
     }
+    // A leader that was restored, or has lost its epoch file, has no epochs below its local log,
+    // and confirms whichever one it is asked about. The follower continues as it does: after the
+    // newest segment that ends there, and without epochs.
+    RemoteSegment last =
+        segments
+            .in(RemoteSegment.State.COPY_FINISHED)
+            .filter(candidate -> candidate.endOffset() == offset)
+            .max(Comparator.comparingInt(RemoteSegment::lastEpoch))
+            .orElseThrow(
+                () ->
+                    new IOException(
+                        "No remote segment has the offset "
+                            + offset
+                            + " in leader epoch "
+                            + leaderEpoch));
+    return new LogPrefix(offset + 1, List.of(), producerSnapshot(last));
+  }
+
+  private byte[] producerSnapshot(RemoteSegment segment) throws IOException {
     byte[] snapshot = context.storage.producerSnapshot(segment);
     String problem = ProducerStateSnapshotFile.check(ByteBuffer.wrap(snapshot));
     if (problem != null) {
       throw new IOException(
           "The producer snapshot of segment " + segment.id() + " is damaged: " + problem);
     }
-    String epochs = new String(context.storage.leaderEpochs(segment), StandardCharsets.UTF_8);
-    return new LogPrefix(segment.endOffset() + 1, LeaderEpochFileCache.parse(epochs), snapshot);
+    return snapshot;
   }
 }
