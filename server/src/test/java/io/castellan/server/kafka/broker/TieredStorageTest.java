@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.metrics.prometheus.PrometheusSample;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -163,6 +164,8 @@ class TieredStorageTest {
     try {
       produce(partition, 3);
       await(() -> String.valueOf(cluster.tieringProblem()).contains(store.toString()));
+      double errors = copyErrors();
+      await(() -> copyErrors() >= errors + 10);
       assertEquals(List.of("0", "1", "2"), consume(partition, 3));
       assertEquals(0, offset(partition, OffsetSpec.earliestLocal()));
     } finally {
@@ -399,5 +402,13 @@ class TieredStorageTest {
       }
       throw e;
     }
+  }
+
+  private double copyErrors() {
+    return PrometheusSample.scrape(List.of(cluster.brokerMetrics())).stream()
+        .filter(sample -> sample.name().endsWith("remotecopyerrors_total"))
+        .mapToDouble(PrometheusSample::value)
+        .max()
+        .orElseThrow();
   }
 }

@@ -5,6 +5,7 @@ import io.castellan.server.lane.Clock;
 import io.castellan.server.storage.StorageException;
 import java.io.IOException;
 import java.util.Comparator;
+import java.util.EnumMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -17,7 +18,7 @@ import org.slf4j.LoggerFactory;
 final class Problems {
   private static final Logger log = LoggerFactory.getLogger(Problems.class);
 
-  /** An outage fails every partition at once, so not every failure is logged. */
+  /** An outage fails every partition at once, so each action logs one failure in this time. */
   private static final long LOG_INTERVAL_MS = 10_000;
 
   /** How long a failed read counts, since nothing may repeat it. */
@@ -44,7 +45,7 @@ final class Problems {
 
   private final Map<Key, Problem> current = new ConcurrentHashMap<>();
   private final Clock clock;
-  private long nextLogMs = Long.MIN_VALUE;
+  private final Map<Action, Long> nextLogMs = new EnumMap<>(Action.class);
 
   Problems(Clock clock) {
     this.clock = clock;
@@ -61,8 +62,8 @@ final class Problems {
             + ": "
             + (isExpected ? cause.getMessage() : cause);
     current.put(new Key(action, partition), new Problem(text, nowMs));
-    if (nowMs >= nextLogMs) {
-      nextLogMs = nowMs + LOG_INTERVAL_MS;
+    if (nowMs >= nextLogMs.getOrDefault(action, Long.MIN_VALUE)) {
+      nextLogMs.put(action, nowMs + LOG_INTERVAL_MS);
       log.warn("{} failures={}", text, current.size(), isExpected ? null : cause);
     }
   }

@@ -70,7 +70,7 @@ final class SegmentCopier implements LeaderTask.Work {
           || !partition.handle().config().tiering().copies()) {
         return true; // The segment is no longer wanted.
       }
-      context.metrics.add(topic, RemoteMetrics.Meter.COPY_ERRORS, 1);
+
       throw e;
     }
     context.metrics.add(topic, RemoteMetrics.Meter.COPY_BYTES, segment.sizeInBytes());

@@ -145,6 +145,10 @@ final class TierContext {
   void onFailure(Problems.Action action, RemotePartition partition, Throwable cause) {
     if (!closed) {
       problems.onFailure(action, partition, cause);
+      if (action == Problems.Action.UPLOAD) {
+        // In an outage, retries fail before they reach the copy, and must count too.
+        metrics.add(partition.topic(), RemoteMetrics.Meter.COPY_ERRORS, 1);
+      }
     }
   }
 
