@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -142,8 +143,9 @@ public final class ClusterMembership {
   public CompletableFuture<Void> forget(String nodeName, boolean lost) {
     List<Member> named =
         members.all().stream().filter(member -> member.name().equals(nodeName)).toList();
-    List<Member> stopped =
-        named.stream().filter(member -> !members.isRunning(member.brokerId())).toList();
+    // A lost node stays registered until its session expires, and a restart renews that session.
+    IntPredicate runs = lost ? members::isKnownToRun : members::isRunning;
+    List<Member> stopped = named.stream().filter(member -> !runs.test(member.brokerId())).toList();
     if (stopped.isEmpty() && !named.isEmpty()) {
       return refuse("node " + nodeName + " is running");
     } else if (!lost

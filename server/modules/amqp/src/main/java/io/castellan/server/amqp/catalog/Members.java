@@ -250,6 +250,12 @@ public final class Members {
     return beat(brokerId) != null;
   }
 
+  /** Like {@link #isRunning}, but false for another member that has not been heard yet. */
+  boolean isKnownToRun(int brokerId) {
+    return isRunning(brokerId)
+        && (brokerId == cluster.brokerId() || contact(brokerId) != Contact.SILENT);
+  }
+
   /** Returns a running member's last beat, or null. */
   public @Nullable Beat beat(int brokerId) {
     Heard last =

@@ -78,6 +78,26 @@ class ClusterMembershipTest {
   }
 
   @Test
+  void aLostNodeCanBeForgottenWhileItsBrokerIsStillRegistered(@TempDir Path directory)
+      throws Exception {
+    try (MemoryCluster cluster = new MemoryCluster(directory)) {
+      for (int node = 0; node < 3; node++) {
+        cluster.start(node, Map.of());
+      }
+      cluster.stop(2);
+      cluster.stop(1);
+      Broker restarted = cluster.start(1, Map.of()).broker();
+      cluster.broker(2);
+
+      var forgotten = restarted.membership().forget("node2@localhost", true);
+      cluster.stop(2);
+      forgotten.get();
+
+      assertNull(restarted.definitions().member(2));
+    }
+  }
+
+  @Test
   void onlyAReassignmentDrainsABroker(@TempDir Path directory) {
     try (MemoryCluster cluster = new MemoryCluster(directory)) {
       DrainWatcher watcher = new DrainWatcher(cluster.broker(0), new Definitions());
