@@ -11,6 +11,15 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot be scraped."
           description: "Check that the process is running, and read its log."
+      # Until a server has started, the console exports only the JVM's metrics.
+      - alert: CastellanNotStarted
+        expr: (count by (job, instance) ({__name__=~"up|kafka_server_kafkaserver_brokerstate|kafka_server_raft_metrics_high_watermark|connection_request_count|rabbitmq_identity_info",job=~"castellan.*"}) and on (job, instance) up == 1) < 2
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} is running, but none of its servers has started."
+          description: "Read its log. It may be waiting for the controller quorum or ZooKeeper, or recovering logs."
       - alert: CastellanFileDescriptorsLow
         expr: process_open_fds{job=~"castellan.*"} / process_max_fds > 0.85
         for: 10m
@@ -303,7 +312,7 @@ groups:
           severity: warning
         annotations:
           summary: "The data that awaits upload on {{ $labels.instance }} has grown for an hour."
-          description: "Check the store, the upload quotas and the leaders of __remote_log_metadata."
+          description: "Check the store's speed and the upload quotas."
       - alert: TieredReadsFailing
         expr: rate(kafka_server_brokertopicmetrics_remotefetcherrors_total{topic=""}[5m]) > 0
         for: 10m

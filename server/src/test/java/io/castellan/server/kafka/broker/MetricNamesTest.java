@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.kraft.KraftConfig;
-import io.castellan.server.firststart.FirstStart;
 import io.castellan.server.console.WebConsoleTestClient;
+import io.castellan.server.firststart.FirstStart;
 import io.castellan.server.kafka.kraft.KraftNode;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
 import io.castellan.server.lane.Clock;

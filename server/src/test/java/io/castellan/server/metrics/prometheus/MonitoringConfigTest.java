@@ -59,6 +59,7 @@ class MonitoringConfigTest {
    */
   private static final String FAULTS =
       """
+      CastellanNotStarted up _x121 1x120
       KRaftNoLeader kafka_server_raft_metrics_current_leader 0x120 -1x120
       KRaftBrokersFenced kafka_controller_kafkacontroller_fencedbrokercount 0x120 1x120
       KRaftMetadataLagging kafka_server_raft_metrics_log_end_offset 0+100x120 12000x120
@@ -136,7 +137,7 @@ class MonitoringConfigTest {
     Path tests =
         Files.writeString(
             dir.resolve("faults.yml"),
-            "rule_files: [alerts.yml]\ntests:\n"
+            "evaluation_interval: 10m\nrule_files: [alerts.yml]\ntests:\n"
                 + FAULTS.lines().map(MonitoringConfigTest::ruleTest).collect(Collectors.joining()));
     Process promtool =
         new ProcessBuilder(program("promtool").toString(), "test", "rules", tests.toString())
@@ -153,6 +154,8 @@ class MonitoringConfigTest {
           input_series:
             - series: kafka_server_raft_metrics_high_watermark{job="castellan",instance="leader"}
               values: 0+100x240
+            - series: up{job="castellan",instance="leader"}
+              values: 1x240
             - series: %s{job="castellan",instance="node"}
               values: %s
           promql_expr_test:
