@@ -125,7 +125,7 @@ public final class TxnLogFileReader implements AutoCloseable {
         tailProblem = problem;
         return null;
       }
-      throw corrupt(position, problem);
+      throw corrupt(position, problem + remedy());
     }
     Entry validEntry = new Entry(position, txnBytes.getLong(TxnLogFormat.ZXID_POSITION), txnBytes);
     position += TxnLogFormat.OVERHEAD_BYTES + length;
@@ -233,13 +233,17 @@ public final class TxnLogFileReader implements AutoCloseable {
           tailProblem
               + "; a valid entry follows at position "
               + at
-              + ", so the log is corrupt rather than torn. The last valid transaction before the"
-              + " damage is 0x"
-              + Long.toHexString(Math.max(lastZxid, 0))
-              + Audience.pick(
-                  "; zkTxnLogToolkit.sh -c writes a copy of the log truncated there",
-                  ". " + Audience.RESTORE_OR_REJOIN));
+              + ", so the log is corrupt rather than torn"
+              + remedy());
     }
+  }
+
+  private String remedy() {
+    return ". The last valid transaction before the damage is 0x"
+        + Long.toHexString(Math.max(lastZxid, 0))
+        + Audience.pick(
+            "; zkTxnLogToolkit.sh -c writes a copy of the log truncated there",
+            ". " + Audience.RESTORE_OR_REJOIN);
   }
 
   /** Returns the zxid of the first missing or damaged transaction. */

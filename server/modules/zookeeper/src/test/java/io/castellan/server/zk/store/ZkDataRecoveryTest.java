@@ -218,6 +218,7 @@ class ZkDataRecoveryTest {
     Files.write(file, original);
     String problem = recoveryError();
     assertTrue(problem.startsWith(file + " at position " + lastAt + ": CRC check failed"));
+    assertTrue(problem.contains("before the damage is 0x2; zkTxnLogToolkit.sh -c"), problem);
   }
 
   @Test
