@@ -10,6 +10,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 
 /**
  * Finds jars in Maven's local repository by their coordinates.
@@ -43,9 +44,18 @@ final class LocalMavenRepository {
     List<MavenCoordinates> missing =
         required.stream().filter(c -> !Files.isRegularFile(c.pathIn(root))).toList();
     if (!missing.isEmpty()) {
-      fetchUnderLock(missing);
+      // A start of Maven costs more than a release's jars do, and CI needs most releases.
+      fetchUnderLock(System.getenv("CI") == null ? missing : allReleases());
     }
     return required.stream().map(c -> c.pathIn(root)).toList();
+  }
+
+  private static List<MavenCoordinates> allReleases() {
+    try (Stream<Path> lists = Files.list(TestResourceLocator.file("releases"))) {
+      return lists.flatMap(list -> read(list).stream()).distinct().toList();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static List<MavenCoordinates> read(Path list) {
@@ -89,6 +99,9 @@ final class LocalMavenRepository {
       Path pom = work.resolve("pom.xml");
       Path log = work.resolve("maven.log");
       Files.writeString(pom, pom(missing, work.resolve("copies")));
+      Files.write(
+          Files.createDirectory(work.resolve(".mvn")).resolve("jvm.config"),
+          JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
       List<String> command = new ArrayList<>(List.of(maven(), "-B", "-f", pom.toString()));
       command.add("-Dmaven.repo.local=" + root);
       Path settings = Path.of(systemProperty("castellan.maven.settings", ""));
