@@ -25,13 +25,14 @@ import org.jspecify.annotations.Nullable;
 public final class ApacheCliToolRunner implements AutoCloseable {
   private static final Duration TOOL_TIMEOUT = Await.scaledTimeout(60);
   private static final Duration LOAD_TIMEOUT = Await.scaledTimeout(600);
+  private static final String SHARED_CLIENTS = "-D" + ApacheCliToolWorker.SHARED_CLIENTS + "=true";
 
   /**
    * JVM options for fast startup and low resource use. Tools do not run long enough to benefit from
    * the optimizing compiler.
    */
   private static final List<String> TOOL_JVM =
-      List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC");
+      List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", SHARED_CLIENTS);
 
   private static final List<String> LOAD_JVM =
       List.of("-Xms512m", "-Xmx512m", "-XX:+UseParallelGC");
@@ -85,7 +86,7 @@ public final class ApacheCliToolRunner implements AutoCloseable {
    * may run for minutes but whose speed is not measured.
    */
   public static ApacheCliToolRunner forLongRuns(ApacheRelease release) {
-    return forLoad(release).withJvmOptions(List.of("-XX:TieredStopAtLevel=1"));
+    return forLoad(release).withJvmOptions(List.of("-XX:TieredStopAtLevel=1", SHARED_CLIENTS));
   }
 
   /** Returns a copy of this runner with additional JVM options. */

@@ -13,10 +13,12 @@ import java.security.Permission;
 import java.security.Provider;
 import java.security.Security;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Properties;
+import java.util.Set;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 
 /**
  * The main class of a JVM that runs Apache tools on request, one at a time.
@@ -36,6 +38,18 @@ final class ApacheCliToolWorker {
       Pattern.compile(
           "/(slf4j-|log4j-|reload4j-|logback-|scala-library-|scala-reflect-)[^/]*\\.jar$");
 
+  /** The system property that makes all tools share {@link #CLIENT_JARS} too. */
+  static final String SHARED_CLIENTS = "castellan.tools.sharedClients";
+
+  /**
+   * Matches Kafka's client library and what it and the tools depend on. Most of a tool's CPU time
+   * would go into loading and compiling them again. Default client ids count on from run to run.
+   */
+  private static final Pattern CLIENT_JARS =
+      Pattern.compile(
+          "/(kafka-clients|zstd-jni|lz4|lz4-java|snappy-java|jose4j|jopt-simple|argparse4j"
+              + "|jackson-(core|databind|annotations))-\\d[^/]*\\.jar$");
+
   private ApacheCliToolWorker() {}
 
   /** Runs tools until standard input is closed. */
@@ -47,11 +61,8 @@ final class ApacheCliToolWorker {
     PrintStream out = CliToolOutputRouter.install(System.err);
     trapExit();
     Properties properties = (Properties) System.getProperties().clone();
-    URL[] sharedJars =
-        Stream.of(jars)
-            .filter(jar -> SHARED_JARS.matcher(jar.getPath()).find())
-            .toArray(URL[]::new);
-    ClassLoader libraries = new URLClassLoader(sharedJars, ClassLoader.getPlatformClassLoader());
+    ClassLoader libraries =
+        new URLClassLoader(sharedJars(jars), ClassLoader.getPlatformClassLoader());
     URLClassLoader loader = new URLClassLoader(jars, libraries);
     while (requests.read() == CliToolRunRequest.REQUEST_MARKER) {
       CliToolRunRequest request = CliToolRunRequest.read(requests);
@@ -62,20 +73,35 @@ final class ApacheCliToolWorker {
       }
       out.flush();
       System.setProperties((Properties) properties.clone());
-      removeToolSecurityProviders();
+      removeToolSecurityProviders(libraries);
       run.write(responses);
       responses.flush();
     }
     Runtime.getRuntime().halt(0);
   }
 
+  private static URL[] sharedJars(URL[] jars) {
+    List<URL> shared = new ArrayList<>();
+    // A second version of a library only fills gaps, so it must stay behind the other jars.
+    Set<String> seen = new HashSet<>();
+    for (URL jar : jars) {
+      Matcher client = CLIENT_JARS.matcher(jar.getPath());
+      if (SHARED_JARS.matcher(jar.getPath()).find()
+          || (Boolean.getBoolean(SHARED_CLIENTS) && client.find() && seen.add(client.group(1)))) {
+        shared.add(jar);
+      }
+    }
+    return shared.toArray(URL[]::new);
+  }
+
   /**
-   * Kafka's clients register SASL providers for the whole JVM. Each run has its own class loader,
-   * so a provider left by one run would reject the callback classes of the next.
+   * Kafka's clients register SASL providers for the whole JVM. A provider from the class loader of
+   * one run would reject the callback classes of the next.
    */
-  private static void removeToolSecurityProviders() {
+  private static void removeToolSecurityProviders(ClassLoader libraries) {
     for (Provider provider : Security.getProviders()) {
-      if (provider.getClass().getName().startsWith("org.apache.")) {
+      Class<?> type = provider.getClass();
+      if (type.getName().startsWith("org.apache.") && type.getClassLoader() != libraries) {
         Security.removeProvider(provider.getName());
       }
     }
