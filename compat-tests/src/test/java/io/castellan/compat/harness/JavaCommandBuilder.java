@@ -19,14 +19,19 @@ public final class JavaCommandBuilder {
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:-BytecodeVerificationRemote");
 
+  static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
+
   private JavaCommandBuilder() {}
 
   /** Returns {@code java <flags> -cp <classPath> <mainClass> <arguments>}. */
   public static List<String> command(
       List<String> flags, String classPath, String mainClass, List<String> arguments) {
     List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    command.add(JAVA);
     command.addAll(flags);
+    if (flags.containsAll(LIGHTWEIGHT_OPTIONS)) {
+      command.addAll(ClassArchives.flags(classPath, mainClass, arguments));
+    }
     command.add("-cp");
     command.add(classPath);
     command.add(mainClass);

@@ -1,0 +1,119 @@
+package io.castellan.compat.harness;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+
+/**
+ * Gives class data archives to the programs that the tests start often. A program's first runs list
+ * the classes that they load, which works even if they are killed. Its archive is dumped between
+ * two tests, where the delay disturbs no timing.
+ *
+ * <p>JUnit loads this extension for every test. The benchmark runs without JUnit, and so without
+ * these archives.
+ */
+public final class ClassArchives implements BeforeAllCallback, BeforeEachCallback {
+  /** A dump costs about as much CPU time as it saves in this many starts. */
+  static final int STARTS_BEFORE_DUMP = 6;
+
+  private static final String ARCHIVE = "classes.jsa";
+
+  /** The class paths of the programs that are listing their classes, by directory. */
+  private static final Map<Path, String> LISTING = new ConcurrentHashMap<>();
+
+  private static volatile boolean enabled;
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    enabled = true;
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) throws IOException, InterruptedException {
+    dumpDueArchives();
+  }
+
+  /** Returns the JVM options that use a program's archive, or that prepare one. */
+  static List<String> flags(String classPath, String mainClass, List<String> arguments) {
+    List<File> jars = Stream.of(classPath.split(File.pathSeparator)).map(File::new).toList();
+    // The JVM cannot archive classes from a directory.
+    if (!enabled || !jars.stream().allMatch(File::isFile)) {
+      return List.of();
+    }
+    StringBuilder key =
+        new StringBuilder(System.getProperty("java.home") + Runtime.version() + mainClass);
+    jars.forEach(jar -> key.append(List.of(jar, jar.length(), jar.lastModified())));
+    // These options decide which servers Castellan loads.
+    key.append(arguments.contains("--zoo-cfg")).append(arguments.contains("--server-properties"));
+    Path directory =
+        SingleBrokerClusterProcesses.subdirectory(
+            TestResourceLocator.classes().resolveSibling("class-archives"),
+            UUID.nameUUIDFromBytes(key.toString().getBytes(StandardCharsets.UTF_8)).toString());
+    if (Files.exists(directory.resolve(ARCHIVE))) {
+      return List.of("-XX:SharedArchiveFile=" + directory.resolve(ARCHIVE));
+    }
+    LISTING.put(directory, classPath);
+    return List.of("-XX:DumpLoadedClassList=" + directory.resolve(UUID.randomUUID() + ".list"));
+  }
+
+  static void dumpDueArchives() throws IOException, InterruptedException {
+    for (Path directory : List.copyOf(LISTING.keySet())) {
+      List<Path> lists;
+      try (Stream<Path> files = Files.list(directory)) {
+        lists = files.filter(file -> file.toString().endsWith(".list")).toList();
+      }
+      String classPath = lists.size() < STARTS_BEFORE_DUMP ? null : LISTING.remove(directory);
+      // Only the test JVM that creates the log dumps. If that fails, the program runs without an
+      // archive.
+      File log = directory.resolve("dump.log").toFile();
+      if (classPath != null && log.createNewFile()) {
+        Path classes = Files.write(directory.resolve("classes"), merge(lists), ISO_8859_1);
+        Path unfinished = directory.resolve("unfinished.jsa");
+        List<String> command =
+            List.of(
+                JavaCommandBuilder.JAVA,
+                "-Xshare:dump",
+                "-Xmx512m",
+                "-XX:+UseSerialGC",
+                "-XX:SharedClassListFile=" + classes,
+                "-XX:SharedArchiveFile=" + unfinished,
+                "-cp",
+                classPath);
+        Process dump =
+            new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log).start();
+        if (dump.waitFor() == 0) {
+          Files.move(unfinished, directory.resolve(ARCHIVE), StandardCopyOption.ATOMIC_MOVE);
+        }
+      }
+    }
+  }
+
+  private static Set<String> merge(List<Path> lists) throws IOException {
+    Set<String> merged = new LinkedHashSet<>();
+    for (Path list : lists) {
+      String text = Files.readString(list, ISO_8859_1);
+      // The last line may be unfinished. Later JDKs add ids that hold only within one list, and the
+      // classes of other loaders.
+      text.substring(0, text.lastIndexOf('\n') + 1)
+          .lines()
+          .filter(line -> !line.contains(" source: "))
+          .forEach(line -> merged.add(line.replaceFirst(" id: .*", "")));
+    }
+    return merged;
+  }
+}

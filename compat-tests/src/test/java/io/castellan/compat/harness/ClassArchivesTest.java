@@ -1,0 +1,61 @@
+package io.castellan.compat.harness;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.spi.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A JVM ignores an unusable archive, which would only make the other tests slow. */
+class ClassArchivesTest {
+  @Test
+  void aProgramThatStartsOftenGetsAnArchiveUntilItsJarChanges(@TempDir Path directory)
+      throws Exception {
+    Path jar = directory.resolve("program.jar");
+    String file = EmptyProgram.class.getName().replace('.', '/') + ".class";
+    assertEquals(
+        0,
+        ToolProvider.findFirst("jar")
+            .orElseThrow()
+            .run(
+                System.out,
+                System.err,
+                "cf",
+                jar.toString(),
+                "-C",
+                TestResourceLocator.classes().toString(),
+                file));
+    for (int build = 1; build <= 2; build++) {
+      Files.setLastModifiedTime(jar, FileTime.fromMillis(build * 60_000L));
+      for (int start = 0; start < ClassArchives.STARTS_BEFORE_DUMP; start++) {
+        assertFalse(runsFromArchive(jar));
+      }
+      ClassArchives.dumpDueArchives();
+      assertTrue(runsFromArchive(jar));
+    }
+  }
+
+  private static boolean runsFromArchive(Path jar) throws Exception {
+    List<String> flags = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+    flags.add("-Xlog:class+load");
+    String main = EmptyProgram.class.getName();
+    Process process =
+        new ProcessBuilder(JavaCommandBuilder.command(flags, jar.toString(), main, List.of()))
+            .start();
+    String log = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertEquals(0, process.waitFor(), log);
+    return log.contains(main + " source: shared objects file");
+  }
+
+  static final class EmptyProgram {
+    public static void main(String[] args) {}
+  }
+}
