@@ -1,15 +1,19 @@
 package io.castellan.compat.kafka;
 
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheTranscripts;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
-import java.util.ArrayList;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -21,10 +25,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 @ExtendWith(ProcessLeakCheck.class)
 class KafkaToolsParityTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("tools");
-  private static final List<SingleBrokerClusterProcesses> PAIRS = new ArrayList<>();
+  private static final Map<String, SingleBrokerClusterProcesses> SERVERS = new HashMap<>();
 
-  @BeforeAll
-  static void startBoth() {
+  private static SingleBrokerClusterProcesses startApache(Path directory, List<String> config) {
     // The default build compares against Apache Kafka 3.4.1, and a build with castellan.matrix=full
     // against 3.9.2, so that both releases are covered.
     ApacheRelease apacheRelease =
@@ -33,21 +36,37 @@ class KafkaToolsParityTest {
       // The controller's defaults and error messages are those of this release.
       apacheRelease = ApacheRelease.KAFKA_4_4_0;
     }
-    PAIRS.add(
-        SingleBrokerClusterProcesses.apache(
-            apacheRelease, WORKSPACE.directory("apache"), List.of()));
-    PAIRS.add(SingleBrokerClusterProcesses.castellan(WORKSPACE.directory("castellan"), List.of()));
+    return SingleBrokerClusterProcesses.apache(apacheRelease, directory, config);
   }
 
   @AfterAll
   static void stopBoth() {
-    PAIRS.forEach(SingleBrokerClusterProcesses::close);
+    SERVERS.values().forEach(SingleBrokerClusterProcesses::close);
     WORKSPACE.close();
   }
 
   @ParameterizedTest
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
-  void toolOutputMatchesApacheKafka(ApacheRelease release) {
-    KafkaCliTranscriptRecorder.compare(release, PAIRS, BasicKafkaCliTestCases::run);
+  void toolOutputMatchesApacheKafka(ApacheRelease release) throws Exception {
+    try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
+      ApacheTranscripts.assertMatch(
+          "tools of " + release,
+          "$ ",
+          () -> transcript(tools, "apache", KafkaToolsParityTest::startApache),
+          () -> transcript(tools, "castellan", SingleBrokerClusterProcesses::castellan));
+    }
+  }
+
+  private static String transcript(
+      ApacheCliToolRunner tools,
+      String server,
+      BiFunction<Path, List<String>, SingleBrokerClusterProcesses> start) {
+    var recorder =
+        new KafkaCliTranscriptRecorder(
+            tools,
+            SERVERS.computeIfAbsent(
+                server, name -> start.apply(WORKSPACE.directory(name), List.of())));
+    BasicKafkaCliTestCases.run(recorder);
+    return recorder.transcript();
   }
 }
