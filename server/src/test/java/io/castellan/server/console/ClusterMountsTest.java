@@ -133,8 +133,7 @@ class ClusterMountsTest {
         .expect(503)
         .expectText("No response from Kafka Connect");
     assertEquals(
-        "UP",
-        admin.get("/clusters/prod/api/v1/overview").json().at("/kafka/brokers/0/status").asText());
+        "HEALTHY", admin.get("/clusters/prod/api/v1/overview").json().get("status").asText());
     admin.get("/clusters/view/api/v1/connectors").expect(404);
   }
 

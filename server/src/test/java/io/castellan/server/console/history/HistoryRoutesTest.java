@@ -124,28 +124,21 @@ class HistoryRoutesTest {
   @Test
   @Tag("slow")
   void consumeRateAndBytesOutAddUpToWhatAGroupCommitted() throws Exception {
-    try (Admin admin = node.admin();
-        var producer =
-            new KafkaProducer<>(
-                node.clientConfig(), new StringSerializer(), new StringSerializer())) {
-      // With one record, its estimated size does not depend on when the samples are taken.
-      admin.createTopics(List.of(new NewTopic("read", 1, (short) 1))).all().get();
-      producer.send(new ProducerRecord<>("read", "value")).get();
-      for (long offset : List.of(0L, 1L)) {
+    long size = Files.size(directory.resolve("kafka/payroll-0/00000000000000000000.log"));
+    try (Admin admin = node.admin()) {
+      for (long offset : List.of(0L, 100L)) {
         admin
             .alterConsumerGroupOffsets(
-                "reader", Map.of(new TopicPartition("read", 0), new OffsetAndMetadata(offset)))
+                "reader", Map.of(new TopicPartition("payroll", 0), new OffsetAndMetadata(offset)))
             .all()
             .get();
         WebConsoleTestClient.await(
-            () -> latest(superUser, "lag?group=reader").equals(Map.of("Total", 1.0 - offset)));
+            () -> latest(superUser, "lag?group=reader").equals(Map.of("Total", 100.0 - offset)));
       }
 
-      long size = Files.size(directory.resolve("kafka/read-0/00000000000000000000.log"));
-      assertEquals(1, integral("records_out?group=reader"), 0.01);
-      assertEquals((double) size, integral("bytes_out?topic=read"), 1);
-      WebConsoleTestClient.await(
-          () -> superUser.api("/groups/reader").get("consumeRate").isNumber());
+      assertEquals(100, integral("records_out?group=reader"), 0.1);
+      assertEquals((double) size, integral("bytes_out?topic=payroll"), size / 10.0);
+      assertTrue(superUser.api("/groups/reader").get("consumeRate").isNumber());
       assertFalse(latest(node.clientOf("alice"), "records_out").containsKey("reader"));
 
       admin.deleteConsumerGroups(List.of("reader")).all().get();

@@ -15,6 +15,8 @@ final class PartitionTrafficEstimator {
   private long endOffset;
   private long sizeBytes;
   private double bytesPerRecord;
+  private double previousGrowth;
+  private long previousRecords;
 
   /**
    * A traffic rate in records and bytes per second. The byte rate is NaN if the log size is not
@@ -68,9 +70,13 @@ final class PartitionTrafficEstimator {
     }
     double growth = sizeBytes == UNKNOWN_SIZE ? Double.NaN : (double) (newSizeBytes - sizeBytes);
     sizeBytes = newSizeBytes;
-    if (growth > 0 && records > 0) {
-      bytesPerRecord = growth / (double) records;
+    // The size is read before the end offset, so records may be counted one sample before their
+    // bytes. The sum of two intervals pairs them again.
+    if (growth > 0 && records + previousRecords > 0) {
+      bytesPerRecord = (growth + previousGrowth) / (double) (records + previousRecords);
     }
+    previousGrowth = growth >= 0 ? growth : 0;
+    previousRecords = growth >= 0 ? records : 0;
     return growth < 0 ? (double) records * bytesPerRecord : growth;
   }
 }

@@ -33,4 +33,12 @@ class PartitionTrafficEstimatorTest {
         new Rate(5, Double.NaN),
         partition.advance(1_000, 105, PartitionTrafficEstimator.UNKNOWN_SIZE));
   }
+
+  @Test
+  void recordSizeIsRightWhenRecordsAreSeenBeforeTheirBytes() {
+    partition.advance(1_000, 160, 10_000);
+    partition.advance(2_000, 200, 12_000);
+
+    assertEquals(20, partition.bytesPerRecord(0));
+  }
 }
