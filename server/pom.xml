@@ -12,6 +12,11 @@
   <artifactId>castellan-server</artifactId>
   <name>Castellan: the server</name>
 
+  <properties>
+    <kraft.tests.phase>none</kraft.tests.phase>
+    <kraft.tests.tags>both-modes</kraft.tests.tags>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.castellan</groupId>
@@ -175,10 +180,46 @@
           </execution>
         </executions>
       </plugin>
+      <plugin>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <executions>
+          <!-- Repeats the broker's tests in KRaft mode: the tagged ones in CI, and all in the full matrix. -->
+          <execution>
+            <id>kraft</id>
+            <phase>${kraft.tests.phase}</phase>
+            <goals>
+              <goal>test</goal>
+            </goals>
+            <configuration>
+              <includes>
+                <include>io/castellan/server/kafka/broker/*Test.java</include>
+              </includes>
+              <groups>${kraft.tests.tags}</groups>
+              <reportNameSuffix>kraft</reportNameSuffix>
+              <systemPropertyVariables>
+                <castellan.metadata>kraft</castellan.metadata>
+              </systemPropertyVariables>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
     </plugins>
   </build>
 
   <profiles>
+    <profile>
+      <id>ci</id>
+      <properties>
+        <kraft.tests.phase>test</kraft.tests.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>full-matrix</id>
+      <properties>
+        <kraft.tests.phase>test</kraft.tests.phase>
+        <kraft.tests.tags/>
+      </properties>
+    </profile>
     <!-- The release archive and the Debian package, described in src/dist. -DskipDist skips them, as bin/castellan does. -->
     <profile>
       <id>dist</id>

@@ -1,5 +1,6 @@
 package io.castellan.server.kafka.broker;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.FreePorts;
@@ -14,10 +15,12 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the broker's Prometheus endpoint. */
+@Tag("both-modes")
 class BrokerMetricsTest {
   @TempDir Path dir;
 
@@ -51,12 +54,12 @@ class BrokerMetricsTest {
             "kafka_server_brokertopicmetrics_failedproducerequests_total 0.0",
             "kafka_log_log_logendoffset{topic=\"t\",partition=\"0\",} 3.0",
             "kafka_consumergroup_lag{consumergroup=\"g\",topic=\"t\",partition=\"0\",} 2.0",
-            "kafka_controller_kafkacontroller_activecontrollercount 1.0",
+            "kafka_controller_kafkacontroller_activecontrollercount "
+                + (SingleBrokerTestCluster.KRAFT ? 0.0 : 1.0),
             "kafka_controller_kafkacontroller_offlinepartitionscount 0.0",
             "kafka_controller_controllerstats_uncleanleaderelections_total 0.0",
             "kafka_server_replicamanager_offlinereplicacount 0.0",
             "kafka_server_replicamanager_reassigningpartitions 0.0",
-            "kafka_server_sessionexpirelistener_zookeeperexpires_total 0.0",
             "kafka_server_brokertopicmetrics_totalproducerequests_total{topic=\"t\",} 3.0",
             "kafka_log_logcleanermanager_uncleanable_partitions_count 0.0"
           }) {
@@ -66,6 +69,10 @@ class BrokerMetricsTest {
           text.matches(
               "(?s).*connections\\{clientSoftwareName=\"apache-kafka-java\","
                   + "clientSoftwareVersion=\"[0-9.]+\",listener=\"PLAINTEXT\",} [1-9].*"),
+          text);
+      assertEquals(
+          !SingleBrokerTestCluster.KRAFT,
+          text.contains("kafka_server_sessionexpirelistener_zookeeperexpires_total 0.0\n"),
           text);
       assertTrue(text.contains("requests_total{request=\"Produce\",version="), text);
     } finally {

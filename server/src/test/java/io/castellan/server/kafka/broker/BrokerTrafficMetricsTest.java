@@ -173,9 +173,11 @@ class BrokerTrafficMetricsTest {
           double retainedPercent = sum("kafka_log_logcleaner_cleaner_recopy_percent");
           return retainedPercent > 0 && retainedPercent < 100;
         });
-    assertTrue(
-        sum("kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms", "quantile", "0.99")
-            > 0);
+    if (!SingleBrokerTestCluster.KRAFT) {
+      assertTrue(
+          sum("kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms", "quantile", "0.99")
+              > 0);
+    }
   }
 
   @Test

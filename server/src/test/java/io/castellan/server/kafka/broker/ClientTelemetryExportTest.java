@@ -15,10 +15,12 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests that the metrics a producer pushes (KIP-714) appear on the broker's metrics endpoint. */
+@Tag("both-modes")
 class ClientTelemetryExportTest {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(90);
 

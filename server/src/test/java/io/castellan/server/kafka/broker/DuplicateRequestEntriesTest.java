@@ -21,6 +21,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests that duplicate entries in a request get the same results as in Apache Kafka 3.9.2. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("both-modes")
 class DuplicateRequestEntriesTest {
   private SingleBrokerTestCluster broker;
   private RawKafkaClient client;

@@ -27,10 +27,12 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests changing broker configs while the broker runs (KIP-226). */
+@Tag("both-modes")
 class DynamicBrokerReconfigurationTest {
   private static final ConfigResource BROKER_0 =
       new ConfigResource(ConfigResource.Type.BROKER, "0");
@@ -88,6 +90,7 @@ class DynamicBrokerReconfigurationTest {
    * not validate it.
    */
   @Test
+  @NeedsZooKeeper
   void invalidDynamicConfigValueInZooKeeperIsIgnoredWhileValidValuesApply() throws Exception {
     byte[] damaged =
         "{\"version\":1,\"config\":{\"log.retention.ms\":\"7d\",\"message.max.bytes\":\"500\"}}"

@@ -37,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests adding, moving and removing listeners while the broker runs (KIP-226). */
 @Tag("slow")
+@Tag("both-modes")
 class DynamicListenerReconfigurationTest {
   private static final ConfigResource BROKER_0 =
       new ConfigResource(ConfigResource.Type.BROKER, "0");
@@ -122,6 +123,7 @@ class DynamicListenerReconfigurationTest {
    * only the final config. It must still close the old connections and reopen the port.
    */
   @Test
+  @NeedsZooKeeper
   void changingListenerSecurityProtocolClosesItsConnections() throws Exception {
     String both = "PLAINTEXT://" + broker.bootstrap() + ",OUT://" + otherAddress;
     set("listeners", both);

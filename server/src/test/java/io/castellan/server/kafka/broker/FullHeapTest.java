@@ -84,6 +84,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** What Apache Kafka's clients see when the broker's heap or ZooKeeper has no more room. */
 @SuppressWarnings({"NullAway.Init", "try"})
 @Tag("slow")
+@NeedsZooKeeper
 class FullHeapTest {
   private static final StateBudget BUDGET = StateBudget.PROCESS;
   private static final TopicPartition T0 = new TopicPartition("t", 0);

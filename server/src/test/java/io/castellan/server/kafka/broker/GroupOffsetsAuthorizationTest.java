@@ -30,10 +30,12 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a client that requests a group's offsets for a topic that it may not describe. */
+@Tag("both-modes")
 class GroupOffsetsAuthorizationTest {
   private static final Map<String, String> BROKER_CONFIG =
       Map.of(

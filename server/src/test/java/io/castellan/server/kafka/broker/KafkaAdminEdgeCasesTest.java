@@ -35,12 +35,14 @@ import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Tests edge cases of administrative operations with Apache Kafka's Admin client. */
+@Tag("both-modes")
 class KafkaAdminEdgeCasesTest {
   private static final short ONE_REPLICA = 1;
   private static final ConfigResource LOGGERS =
@@ -138,6 +140,7 @@ class KafkaAdminEdgeCasesTest {
    * upgrade commands in Kafka's guides work.
    */
   @Test
+  @NeedsZooKeeper
   void reportsNewGroupProtocolsAsFinalizedFeatures() throws Exception {
     Map<String, FinalizedVersionRange> finalized =
         await(admin.describeFeatures().featureMetadata()).finalizedFeatures();

@@ -107,6 +107,7 @@ class KafkaRequestLimitsTest {
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 "-Xmx256m",
                 "-XX:+UseSerialGC",
+                "-Dcastellan.metadata=" + System.getProperty("castellan.metadata", ""),
                 "-XX:TieredStopAtLevel=1",
                 "-XX:+ExitOnOutOfMemoryError",
                 // Disable log rate limiting, so that one test cannot suppress the line that the

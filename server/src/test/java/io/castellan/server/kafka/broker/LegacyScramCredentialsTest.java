@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests a SCRAM user named {@code <default>} whose credentials are stored in format version 1. */
+@NeedsZooKeeper
 class LegacyScramCredentialsTest {
   private static final String USER = "<default>";
   private static final ScramMechanism MECHANISM = ScramMechanism.SCRAM_SHA_256;

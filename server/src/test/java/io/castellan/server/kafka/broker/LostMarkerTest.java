@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests transactions whose markers or coordinator records were lost with the end of a log. */
 @Tag("slow")
+@Tag("both-modes")
 class LostMarkerTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
   private static final Map<String, String> CONFIG =

@@ -39,6 +39,7 @@ class ManyCoresBrokerTest {
                 "-XX:TieredStopAtLevel=1",
                 "-XX:CICompilerCount=1",
                 "-XX:+UseSerialGC",
+                "-Dcastellan.metadata=" + System.getProperty("castellan.metadata", ""),
                 "-Dcastellan.fork=" + System.getProperty("castellan.fork", "1"),
                 "-cp",
                 System.getProperty("java.class.path"),

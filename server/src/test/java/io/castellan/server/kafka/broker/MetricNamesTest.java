@@ -44,6 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Checks the names of all metrics against release 0.1 and against the documentation. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@NeedsZooKeeper
 class MetricNamesTest {
   private static final Path PAGE = Path.of("..", "docs", "metrics.md");
   private static final String UPDATE = "castellan.docs.update";

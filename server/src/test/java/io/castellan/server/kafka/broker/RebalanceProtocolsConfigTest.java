@@ -10,10 +10,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests {@code group.coordinator.rebalance.protocols}. */
+@Tag("both-modes")
 class RebalanceProtocolsConfigTest {
   private static final Set<Short> NEW_GROUP_APIS =
       Set.of(
@@ -24,7 +26,12 @@ class RebalanceProtocolsConfigTest {
 
   @Test
   void advertisesOnlyConfiguredGroupProtocols(@TempDir Path root) throws Exception {
-    assertEquals(Set.of(), advertisedApis(root.resolve("classic"), "classic"));
+    // In KRaft mode, share groups follow share.version.
+    assertEquals(
+        SingleBrokerTestCluster.KRAFT
+            ? Set.of(ApiKey.SHARE_GROUP_HEARTBEAT.id(), ApiKey.SHARE_FETCH.id())
+            : Set.of(),
+        advertisedApis(root.resolve("classic"), "classic"));
     Set<Short> expected = new TreeSet<>(NEW_GROUP_APIS);
     expected.remove(ApiKey.STREAMS_GROUP_HEARTBEAT.id());
     assertEquals(expected, advertisedApis(root.resolve("named"), "classic,consumer"));

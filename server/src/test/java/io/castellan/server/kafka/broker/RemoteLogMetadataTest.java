@@ -50,6 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Runs the client of the metadata topic against a broker. Each instance stands for one broker's.
  */
 @Tag("slow")
+@Tag("both-modes")
 class RemoteLogMetadataTest {
   private static final String TOPIC = "__remote_log_metadata";
   private static final String PREFIX = "rlmm.config.remote.log.metadata.";
@@ -137,7 +138,9 @@ class RemoteLogMetadataTest {
     RemoteLogMetadata tooMany =
         open(Map.of("topic.replication.factor", "3", "consume.wait.ms", "300"));
     assertFails(
-        tooMany.add(segment(0)), "larger than available", PREFIX + "topic.replication.factor");
+        tooMany.add(segment(0)),
+        SingleBrokerTestCluster.KRAFT ? "only 1 broker(s) are registered" : "larger than available",
+        PREFIX + "topic.replication.factor");
 
     done(open(Map.of()).catchUp(PARTITION));
     RemoteLogMetadata other = open(Map.of("topic.num.partitions", "1", "consume.wait.ms", "0"));
@@ -249,7 +252,7 @@ class RemoteLogMetadataTest {
 
   private RemoteLogMetadata open(LogCluster broker, Map<String, String> overrides) {
     Map<String, String> properties = new HashMap<>();
-    properties.put("zookeeper.connect", cluster.zooKeeperConnect());
+    properties.put("zookeeper.connect", "unused");
     properties.put(PREFIX + "topic.num.partitions", "2");
     properties.put(PREFIX + "topic.replication.factor", "1");
     overrides.forEach((key, value) -> properties.put(PREFIX + key, value));

@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** The log cluster of a broker whose inter-broker listener has TLS, SASL and ACLs. */
 @Tag("slow")
 @Timeout(90)
+@Tag("both-modes")
 class SecuredLogClusterTest {
   private static final String LOGIN =
       "org.apache.kafka.common.security.plain.PlainLoginModule required username=\"broker\""

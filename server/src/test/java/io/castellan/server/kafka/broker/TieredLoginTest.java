@@ -36,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it needs.
  */
 @Tag("slow")
+@Tag("both-modes")
 class TieredLoginTest {
   private static final String PREFIX = "rlmm.config.remote.log.metadata.";
   private static final String PLAIN =

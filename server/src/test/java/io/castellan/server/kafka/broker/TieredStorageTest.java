@@ -43,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests tiered storage on one broker with the directory store. Each record fills a segment. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Tag("both-modes")
 class TieredStorageTest {
   private static final String PLUGIN = "io.aiven.kafka.tieredstorage.";
   private static final String PADDING = " ".repeat(700);
@@ -286,6 +287,7 @@ class TieredStorageTest {
   }
 
   @Test
+  @NeedsZooKeeper
   void refusesToEndTieringInZooKeeperMode() throws Exception {
     TopicPartition partition = create("refusals");
     for (List<String> change :

@@ -37,6 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests topics whose config Apache Kafka, or an earlier release, has written to ZooKeeper. */
+@NeedsZooKeeper
 class TieredTopicTest {
   private static final String TIERED =
       "{\"version\":1,\"config\":{\"remote.storage.enable\":\"true\"}}";

@@ -23,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests a broker whose inter-broker protocol version is too old for topic IDs (2.8) or for the new
  * group protocols (3.4).
  */
+@NeedsZooKeeper
 class TopicsWithoutIdsTest {
 
   @Test

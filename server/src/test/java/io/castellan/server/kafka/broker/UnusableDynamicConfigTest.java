@@ -51,6 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(300)
 @SuppressWarnings("NullAway.Init")
 @Tag("slow")
+@NeedsZooKeeper
 class UnusableDynamicConfigTest {
   private static final ConfigResource BROKER = new ConfigResource(ConfigResource.Type.BROKER, "0");
   private static final String KEYS = "listener.name.ssl.ssl.keystore.location";

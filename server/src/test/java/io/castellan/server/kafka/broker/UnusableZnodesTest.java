@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 /** Znodes that tools and operators write, with well-formed JSON that a broker cannot act on. */
 @Tag("slow")
 @Timeout(300)
+@NeedsZooKeeper
 class UnusableZnodesTest {
   private static final String LONG = "x".repeat(40_000);
   private static final String STATE = "/brokers/topics/t/partitions/0/state";

@@ -21,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests version 0 of OffsetCommit and OffsetFetch, with which Kafka 0.8 clients store offsets in
  * ZooKeeper.
  */
+@NeedsZooKeeper
 class ZooKeeperOffsetCommitTest {
   @TempDir Path dir;
 
