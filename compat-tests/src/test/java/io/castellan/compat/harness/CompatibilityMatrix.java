@@ -1,6 +1,6 @@
 package io.castellan.compat.harness;
 
-import java.util.List;
+import org.junit.jupiter.api.Assumptions;
 
 /**
  * Selects how many combinations of releases, tools and rounds the compatibility tests run: a sample
@@ -18,9 +18,9 @@ public final class CompatibilityMatrix {
   }
 
   /**
-   * Returns whether to kill a server or to stop it: both in the full matrix, and otherwise kill.
+   * Leaves a combination of a parameterized test to the full matrix, unless it is in the sample.
    */
-  public static List<Boolean> killedOrStopped() {
-    return isFull() ? List.of(true, false) : List.of(true);
+  public static void sample(boolean isInSample) {
+    Assumptions.assumeTrue(isInSample || isFull(), "runs only with -Pfull-matrix");
   }
 }

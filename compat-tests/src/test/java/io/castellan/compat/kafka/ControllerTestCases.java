@@ -30,6 +30,7 @@ import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -91,12 +92,14 @@ final class ControllerTestCases {
 
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Pattern ID = Pattern.compile("(?<![\\w-])[\\w-]{21}[AQgw](?![\\w-])");
+  private static final Pattern ENTITY = Pattern.compile("(?<=\"entity\":\\[)[^]]*");
   private static final Pattern PORT = Pattern.compile("127\\.0\\.0\\.1:\\d+");
 
   /** Matches the records whose number and contents do not depend on timing. */
   private static final Pattern RECORD =
       Pattern.compile(
-          "\\{\"type\":\"(REMOVE_)?(TOPIC|PARTITION|CONFIG|ACCESS_CONTROL_ENTRY|CLIENT_QUOTA)_RECORD\".*");
+          "\\{\"type\":\"(REMOVE_)?(TOPIC|PARTITION|CONFIG|ACCESS_CONTROL_ENTRY|CLIENT_QUOTA"
+              + "|FEATURE_LEVEL)_RECORD\".*");
 
   private final KraftCluster cluster;
   private final ApacheCliToolRunner tools;
@@ -152,6 +155,14 @@ final class ControllerTestCases {
       create("named " + name, new NewTopic(name, 1, (short) 1));
     }
     create("no partitions", new NewTopic("x", 0, (short) 1));
+    create("too many partitions", new NewTopic("x", 100_000, (short) 1));
+    record(
+        "validate 10,001 partitions",
+        admin
+            .createTopics(
+                List.of(new NewTopic("x", 10_001, (short) 1)),
+                new CreateTopicsOptions().validateOnly(true))
+            .all());
 
     create("no replicas", new NewTopic("x", 1, (short) 0));
     create("too many replicas", new NewTopic("x", 1, (short) 3));
@@ -483,9 +494,7 @@ final class ControllerTestCases {
                     .nodes()
                     .get()
                     .stream()));
-    // Apache Kafka keeps an unregistered broker as an eligible leader replica, and Castellan does
-    // not.
-    record("delete an offline topic", admin.deleteTopics(List.of("solo")).all());
+
     record("unregister a broker", admin.unregisterBroker(3).all());
     record("unregister it again", admin.unregisterBroker(3).all());
     create("on the unregistered broker", assigned("x", List.of(List.of(2, 3))));
@@ -504,8 +513,7 @@ final class ControllerTestCases {
         RECORD
             .matcher(run.out())
             .results()
-            // The order of a quota entity's parts has no meaning.
-            .map(record -> mask(record.group()).replaceAll("\"entity\":\\[.*?]", ""))
+            .map(record -> sortEntity(mask(record.group())))
             .sorted()
             .collect(
                 Collectors.groupingBy(
@@ -661,6 +669,16 @@ final class ControllerTestCases {
       outcome = error instanceof ClusterAuthorizationException ? error.getClass() : error;
     }
     transcript.append(mask("? " + name + "\n" + Objects.toString(outcome, "done") + "\n"));
+  }
+
+  /** The order of a quota entity's parts has no meaning. */
+  private static String sortEntity(String record) {
+    return ENTITY
+        .matcher(record)
+        .replaceAll(
+            parts ->
+                Matcher.quoteReplacement(
+                    sorted(Stream.of(parts.group().split("(?<=}),"))).replace('\n', ',')));
   }
 
   private static String sorted(Stream<?> items) {

@@ -14,7 +14,6 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -53,7 +52,6 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * Tests a Castellan broker under Apache's controller, whose listener requires SASL, in what
  * Apache's brokers cannot do or do rarely.
  */
-@FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KraftBrokerCompatTest {
@@ -212,9 +210,11 @@ class KraftBrokerCompatTest {
   /** The controller can tell which partitions failed only from the directories that it was told. */
   @Test
   void onlyThePartitionsOfAFailedLogDirectoryMove() throws Exception {
-    cluster.allowError(LogDirFailureParityTest.EXPECTED_LOG_ERRORS + "|KafkaStorageException");
+    cluster.allowError(LogDirFailureParityTest.EXPECTED_LOG_ERRORS);
     cluster.add(Roles.BROKER, APACHE).format(KraftServer.APACHE_4_4);
     cluster.start(KraftServer.APACHE_4_4, APACHE);
+    // Apache's follower logs the error code with which a leader responds for a failed directory.
+    cluster.process(APACHE).expectLogError("Error for partition t-0 .*\\n.*KafkaStorageException");
     List<Integer> replicas = List.of(CASTELLAN, APACHE);
     admin.createTopics(List.of(new NewTopic("t", Map.of(0, replicas, 1, replicas)))).all().get();
     try (AckedRecordDurabilityVerifier producers =

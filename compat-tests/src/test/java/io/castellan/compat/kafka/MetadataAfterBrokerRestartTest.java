@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a restarting broker returns all topics and leaders from the moment that its port
@@ -51,7 +51,7 @@ class MetadataAfterBrokerRestartTest {
   }
 
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.CompatibilityMatrix#killedOrStopped")
+  @ValueSource(booleans = {false, true})
   void firstMetadataResponseListsAllLeaders(boolean killed) throws Exception {
     for (String name : List.of("zookeeper", "broker-0", "broker-1")) {
       Files.createDirectory(directory.resolve(name));

@@ -15,7 +15,7 @@ import java.util.List;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that a librdkafka producer keeps its queued records while its only broker restarts.
@@ -33,7 +33,7 @@ class LibrdkafkaBrokerRestartTest {
   }
 
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.CompatibilityMatrix#killedOrStopped")
+  @ValueSource(booleans = {false, true})
   void queuedRecordsSurviveBrokerRestart(boolean killed, @TempDir Path directory) throws Exception {
     String python =
         ExternalProgramRunner.firstThatRuns(

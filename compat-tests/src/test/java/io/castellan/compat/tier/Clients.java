@@ -45,10 +45,8 @@ final class Clients implements AutoCloseable {
   }
 
   KafkaProducer<byte[], byte[]> newProducer(String... settings) {
-    Map<String, Object> config = config(settings);
-    // A broker that is just becoming leader would refuse one batch, and log the next as an error.
-    config.put("max.in.flight.requests.per.connection", 1);
-    return new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer());
+    return new KafkaProducer<>(
+        config(settings), new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   /** Returns a consumer that fails instead of skipping records. */
