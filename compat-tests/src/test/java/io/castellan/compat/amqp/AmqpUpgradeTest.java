@@ -8,7 +8,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
@@ -29,7 +29,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Takes AMQP nodes from release 0.3 to this version, and back. */
-@FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class AmqpUpgradeTest {
   private static final String LARGE = "x".repeat(600_000);
@@ -172,6 +171,7 @@ class AmqpUpgradeTest {
   @ParameterizedTest(name = "besideKafka={0}")
   @ValueSource(booleans = {false, true})
   void clusterIsUpgradedAndRolledBackUnderLoad(boolean besideKafka) throws Exception {
+    CompatibilityMatrix.sample(!besideKafka);
     startRelease(3, besideKafka);
     try (var load = new ConfirmedLoad(sites.stream().map(site -> site.node.amqpPort()).toList())) {
       load.awaitProgress(0);

@@ -8,7 +8,6 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -31,7 +30,6 @@ class BrokerZooKeeperInteropTest {
   private final String connect = "127.0.0.1:" + zooKeeperPort;
 
   @Test
-  @FullMatrix
   void apacheBrokerRunsOnCastellanZooKeeper(@TempDir Path directory) {
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, zooKeeperPort);
         ServerProcess broker =

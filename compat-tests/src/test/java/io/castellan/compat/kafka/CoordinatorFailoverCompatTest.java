@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -23,16 +23,15 @@ import org.junit.jupiter.params.provider.MethodSource;
  * No committed offset may be lost and every transaction must stay atomic.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@FullMatrix
 class CoordinatorFailoverCompatTest {
   private static final ApacheRelease APACHE_RELEASE = ApacheRelease.KAFKA_3_4_1;
-  private static final int FAILOVERS = 6;
+  private static final int FAILOVERS = CompatibilityMatrix.isFull() ? 6 : 1;
 
   /**
    * The number of records to copy. It is large enough that the transactional client is still
    * copying when the last coordinator failover happens.
    */
-  private static final int RECORDS = 60_000;
+  private static final int RECORDS = CompatibilityMatrix.isFull() ? 60_000 : 3_000;
 
   private static final List<String> BROKER_CONFIG =
       List.of(
@@ -47,9 +46,12 @@ class CoordinatorFailoverCompatTest {
 
   /**
    * Returns the cluster layouts, with one letter per broker (O for Castellan, S for Apache Kafka).
+   * Mixed clusters run only with {@code castellan.matrix=full}.
    */
   static List<String> layouts() {
-    return MetadataMode.isZooKeeper() ? List.of("OOO", "OSO", "SOS") : List.of("OOO");
+    return CompatibilityMatrix.isFull() && MetadataMode.isZooKeeper()
+        ? List.of("OOO", "OSO", "SOS")
+        : List.of("OOO");
   }
 
   @ParameterizedTest

@@ -118,7 +118,7 @@ class ExactlyOnceCrashTest {
             new Client(ApacheRelease.KAFKA_3_9_2, true),
             new Client(ApacheRelease.KAFKA_4_4_0, false),
             new Client(ApacheRelease.KAFKA_4_4_0, true))
-        : List.of(new Client(ApacheRelease.KAFKA_4_4_0, true));
+        : List.of(new Client(null, false), new Client(ApacheRelease.KAFKA_4_4_0, true));
   }
 
   @ParameterizedTest

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests that ZooKeeper and broker data directories can move between Apache and Castellan in both
@@ -76,9 +76,18 @@ class KafkaDataDirCompatTest {
         afterSecondWrite.lines().filter(line -> line.contains(" epoch ")).count());
   }
 
+  /**
+   * Returns the Apache Kafka releases to test. The default build omits 3.4.1, because {@link
+   * #castellanAndApacheKafkaReadEachOthersRecordsFromSameDataDirs} already covers it.
+   */
+  static List<ApacheRelease> receivers() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(ApacheRelease.KAFKA_2_7_2, ApacheRelease.KAFKA_3_4_1)
+        : List.of(ApacheRelease.KAFKA_2_7_2);
+  }
+
   @ParameterizedTest
-  @EnumSource(names = {"KAFKA_2_7_2", "KAFKA_3_4_1"})
-  @FullMatrix
+  @MethodSource("receivers")
   void apacheKafkaOpensDirectoriesCreatedByCastellan(
       ApacheRelease release, @TempDir Path directory) {
     BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =

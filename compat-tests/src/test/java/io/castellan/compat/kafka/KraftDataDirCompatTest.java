@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -54,7 +54,6 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Replaces a single KRaft node in place and back again. Each server must find everything that the
  * other stored, finish the transaction that it left open, and add more.
  */
-@FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class KraftDataDirCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -85,6 +84,7 @@ class KraftDataDirCompatTest {
       Voters voters,
       @TempDir Path directory)
       throws Exception {
+    CompatibilityMatrix.sample(killed);
     try (KraftCluster cluster =
         new KraftCluster(directory, voters, KraftCluster.LIGHTWEIGHT_CONFIG)
             .add(Roles.COMBINED, NODE)) {

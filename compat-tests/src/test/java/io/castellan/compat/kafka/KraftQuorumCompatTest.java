@@ -12,7 +12,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -43,7 +43,6 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Changes the voters of quorums that mix Castellan and Apache Kafka, with Apache's tools. */
-@FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class KraftQuorumCompatTest {
   private static final ApacheCliToolRunner TOOLS =
@@ -69,6 +68,7 @@ class KraftQuorumCompatTest {
   void aNewControllerFetchesASnapshotIsAddedAndTakesOver(
       KraftServer first, KraftServer second, String release, @TempDir Path directory)
       throws Exception {
+    CompatibilityMatrix.sample(release.equals("4.4"));
     List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
     config.add("metadata.log.max.record.bytes.between.snapshots=1100000");
     try (KraftCluster cluster =

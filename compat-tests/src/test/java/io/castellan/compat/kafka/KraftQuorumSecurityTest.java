@@ -5,7 +5,7 @@ import static io.castellan.compat.harness.KraftServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
@@ -34,7 +34,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs a quorum of Castellan and Apache Kafka whose nodes authenticate each other. They use the
  * listener SECURE; the plaintext one is only for the test's view of the quorum.
  */
-@FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class KraftQuorumSecurityTest {
   private static final Duration TIMEOUT = Await.scaledTimeout(90);
@@ -43,6 +42,7 @@ class KraftQuorumSecurityTest {
   @ValueSource(strings = {"SSL", "SASL_SSL"})
   void eachImplementationIsElectedAndServesTheOther(String protocol, @TempDir Path directory)
       throws Exception {
+    CompatibilityMatrix.sample(protocol.equals("SASL_SSL"));
     try (KraftCluster cluster =
         new KraftCluster(directory, Voters.STATIC, config(protocol, directory))
             .add(Roles.COMBINED, 1, 2)

@@ -61,7 +61,6 @@ class KraftRollingMigrationTest {
   }
 
   @Test
-  @FullMatrix
   void eachImplementationTakesOverFromAKilledLeaderOfTheOther() throws Exception {
     try (KraftCluster cluster = cluster(Voters.DYNAMIC).add(Roles.COMBINED, 1, 2, 3);
         Migration migration = new Migration(cluster)) {
@@ -82,6 +81,7 @@ class KraftRollingMigrationTest {
   @EnumSource
   @FullMatrix
   void separateControllersAndBrokersAreReplacedAndRestored(Voters voters) throws Exception {
+
     try (KraftCluster cluster =
             cluster(voters).add(Roles.CONTROLLER, 1, 2, 3).add(Roles.BROKER, 4, 5, 6);
         Migration migration = new Migration(cluster)) {

@@ -12,7 +12,6 @@ import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -125,9 +124,8 @@ class MixedClientConsumerGroupTest {
   }
 
   @Test
-  @FullMatrix
   void groupWithManyMembersLosesNoCommitWhenCoordinatorRestarts() throws Exception {
-    int members = 300;
+    int members = CompatibilityMatrix.isFull() ? 300 : 30;
     try (GroupFixture group = new GroupFixture(members)) {
       group.join(ApacheRelease.KAFKA_3_9_2, "many", members * 2 / 3);
       group.join(ApacheRelease.KAFKA_4_4_0, "more", members - members * 2 / 3);

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
-@FullMatrix
 class ReplicaInApacheClusterTest {
   /**
    * The release and config of the Apache Kafka brokers in the test cluster.
@@ -55,7 +54,8 @@ class ReplicaInApacheClusterTest {
             new ApacheBrokers(ApacheRelease.KAFKA_2_7_2, "2.7"),
             new ApacheBrokers(ApacheRelease.KAFKA_2_7_2, "2.6"),
             new ApacheBrokers(ApacheRelease.KAFKA_2_7_2, "0.11.0"));
-    String filter = System.getProperty("castellan.protocol", "");
+    String filter =
+        System.getProperty("castellan.protocol", CompatibilityMatrix.isFull() ? "" : "3.4");
     return all.stream().filter(apacheBrokers -> apacheBrokers.protocol.startsWith(filter)).toList();
   }
 

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
@@ -16,7 +16,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Tests that brokers keep serving while ZooKeeper has no quorum. Two of three ZooKeeper servers,
@@ -25,7 +25,6 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
-@FullMatrix
 class ZooKeeperQuorumLossTest {
   private static final int BROKERS = 3;
   private static final int PARTITIONS = 3;
@@ -38,8 +37,19 @@ class ZooKeeperQuorumLossTest {
           "offsets.topic.replication.factor=3",
           "controlled.shutdown.retry.backoff.ms=500");
 
+  /**
+   * Returns the server combinations to test. By default, Castellan runs both ZooKeeper and the
+   * brokers. With {@code castellan.matrix=full}, the combinations with Apache servers are tested
+   * too.
+   */
+  static List<CastellanApacheServerCombination> layouts() {
+    return CompatibilityMatrix.isFull()
+        ? List.of(CastellanApacheServerCombination.values())
+        : List.of(CastellanApacheServerCombination.ALL_CASTELLAN);
+  }
+
   @ParameterizedTest
-  @EnumSource
+  @MethodSource("layouts")
   void brokersKeepServingAndRecoverAfterQuorumLoss(
       CastellanApacheServerCombination layout, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {

@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
@@ -46,7 +45,6 @@ class PublicApiBackwardCompatibilityTest {
   }
 
   @Test
-  @FullMatrix
   void publicTypesAreBinaryAndSourceCompatibleWithTheThirdRelease() throws Exception {
     List<Path> current = new ArrayList<>(ReleasedCastellanBuild.currentClasses());
     current.add(ReleasedCastellanBuild.currentTestKit(directory));

@@ -15,7 +15,6 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
@@ -108,7 +107,6 @@ class ReleaseUpgradeAndRollbackTest {
   }
 
   @Test
-  @FullMatrix
   void kraftDirectoryOfThirdReleaseSurvivesUpgradeAndRollback(@TempDir Path directory)
       throws IOException {
     upgradeAndRollBack(ReleasedCastellanBuild.THIRD, "version=1", directory);

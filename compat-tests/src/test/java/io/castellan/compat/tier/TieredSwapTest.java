@@ -8,7 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -37,7 +37,6 @@ import org.junit.jupiter.params.provider.ValueSource;
  * has Aiven's plug-in with its file-system backend, and both servers have the same
  * server.properties.
  */
-@FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class TieredSwapTest {
   private static final int CONTROLLER = 3;
@@ -73,11 +72,14 @@ class TieredSwapTest {
   @ParameterizedTest(name = "compressed and encrypted: {0}")
   @ValueSource(booleans = {false, true})
   void brokersAreSwappedAndSwappedBack(boolean transformed) throws Exception {
+    CompatibilityMatrix.sample(transformed);
     if (transformed) {
       compressAndEncrypt();
     }
     // The first broker tries to create the metadata topic before the second has registered.
     cluster.allowError("InvalidReplicationFactorException");
+    // Apache refuses a batch while it becomes leader, and logs the next one in flight as an error.
+    cluster.allowError("ReplicaManager .*\\norg.apache.kafka.*OutOfOrderSequenceException");
     cluster.format(APACHE_4_4);
     cluster.start(APACHE_4_4, CONTROLLER);
 

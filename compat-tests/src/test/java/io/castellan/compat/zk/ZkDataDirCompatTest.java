@@ -138,14 +138,8 @@ class ZkDataDirCompatTest {
         || line.contains("Digests are not matching");
   }
 
-  static List<ApacheRelease> receivers() {
-    return CompatibilityMatrix.isFull()
-        ? ApacheRelease.zookeeper()
-        : List.of(ApacheRelease.ZOOKEEPER_3_4_14, ApacheRelease.ZOOKEEPER_3_9_6);
-  }
-
   @ParameterizedTest
-  @MethodSource("receivers")
+  @MethodSource("io.castellan.compat.harness.ApacheRelease#zookeeper")
   void apacheOpensDataDirCreatedByCastellan(ApacheRelease release, @TempDir Path directory) {
     String written =
         fillAndList(

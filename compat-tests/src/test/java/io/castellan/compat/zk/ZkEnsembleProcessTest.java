@@ -9,7 +9,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -91,13 +91,18 @@ class ZkEnsembleProcessTest {
     }
   }
 
+  static Stream<ApacheRelease> apacheReleases() {
+    return CompatibilityMatrix.isFull()
+        ? ApacheRelease.zookeeper().stream()
+        : Stream.of(ApacheRelease.ZOOKEEPER_3_6_3, ApacheRelease.ZOOKEEPER_3_9_6);
+  }
+
   /**
    * Castellan first follows an Apache ZooKeeper leader, then takes over when that leader is killed,
    * and finally leads the restarted Apache server.
    */
   @ParameterizedTest
-  @MethodSource("io.castellan.compat.harness.ApacheRelease#zookeeper")
-  @FullMatrix
+  @MethodSource("apacheReleases")
   void ensembleReplicatesWritesUnderApacheLeaderAndUnderCastellanLeader(
       ApacheRelease release, @TempDir Path directory) {
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory)) {

@@ -11,7 +11,6 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.EmbeddedKdc;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -79,7 +78,6 @@ class ZkKerberosCompatTest {
   }
 
   @Test
-  @FullMatrix
   void removesHostAndRealmFromPrincipalWhenConfigured() throws IOException {
     String castellan =
         assertSameAsApache(
@@ -89,7 +87,6 @@ class ZkKerberosCompatTest {
   }
 
   @Test
-  @FullMatrix
   void appliesAuthToLocalRules() throws IOException {
     String castellan =
         assertSameAsApache(
