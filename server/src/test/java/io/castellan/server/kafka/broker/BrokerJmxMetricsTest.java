@@ -112,7 +112,7 @@ class BrokerJmxMetricsTest {
       assertEquals(0, await(replicas + "ReassigningPartitions", "Value", 0));
       assertEquals(1L, await(topics + "TotalProduceRequestsPerSec", "Count", 1L));
       assertEquals(0L, await(topics + "TotalFetchRequestsPerSec", "Count", 0L));
-      if (!SingleBrokerTestCluster.KRAFT) {
+      if (SingleBrokerTestCluster.usesZooKeeper()) {
         assertEquals("CONNECTED", await(session + "SessionState", "Value", "CONNECTED"));
         assertEquals(0L, await(session + "ZooKeeperExpiresPerSec", "Count", 0L));
       }

@@ -71,7 +71,7 @@ class BrokerMetricsTest {
                   + "clientSoftwareVersion=\"[0-9.]+\",listener=\"PLAINTEXT\",} [1-9].*"),
           text);
       assertEquals(
-          !SingleBrokerTestCluster.KRAFT,
+          SingleBrokerTestCluster.usesZooKeeper(),
           text.contains("kafka_server_sessionexpirelistener_zookeeperexpires_total 0.0\n"),
           text);
       assertTrue(text.contains("requests_total{request=\"Produce\",version="), text);

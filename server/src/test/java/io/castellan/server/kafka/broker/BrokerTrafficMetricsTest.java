@@ -173,7 +173,7 @@ class BrokerTrafficMetricsTest {
           double retainedPercent = sum("kafka_log_logcleaner_cleaner_recopy_percent");
           return retainedPercent > 0 && retainedPercent < 100;
         });
-    if (!SingleBrokerTestCluster.KRAFT) {
+    if (SingleBrokerTestCluster.usesZooKeeper()) {
       assertTrue(
           sum("kafka_server_zookeeperclientmetrics_zookeeperrequestlatencyms", "quantile", "0.99")
               > 0);

@@ -140,6 +140,10 @@ final class SingleBrokerTestCluster implements AutoCloseable {
     return requireNonNull(zooKeeper, "Mark this test with @NeedsZooKeeper");
   }
 
+  static boolean usesZooKeeper() {
+    return !KRAFT;
+  }
+
   String bootstrap() {
     return "127.0.0.1:" + port;
   }
