@@ -158,11 +158,11 @@ class AmqpUpgradeTest {
     int round = 0;
     for (boolean released : List.of(false, true, false)) {
       write(site.node, "round" + ++round);
-      AmqpNode.Response definitions = site.node.http("GET", "definitions", "");
+      String definitions = definitions(site.node);
       site.process().kill();
       site.launch(released);
       site.await("overview");
-      assertEquals(definitions, site.node.http("GET", "definitions", ""));
+      assertEquals(definitions, definitions(site.node));
       read(site.node, "round" + round);
     }
     site.process().stop();
@@ -248,5 +248,12 @@ class AmqpUpgradeTest {
           List.of("streamed"),
           Inbox.consume(channel, prefix, false, Map.of("x-stream-offset", "first")).next(1));
     }
+  }
+
+  /** Exports the definitions, without the version of the server that exports them. */
+  private static String definitions(AmqpNode node) throws Exception {
+    AmqpNode.Response response = node.http("GET", "definitions", "");
+    assertEquals(200, response.status());
+    return String.valueOf(response.body()).replaceFirst("\"product_version\":\"[^\"]*\"", "");
   }
 }
