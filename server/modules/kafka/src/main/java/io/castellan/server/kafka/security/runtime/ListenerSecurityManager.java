@@ -206,7 +206,7 @@ public final class ListenerSecurityManager implements AutoCloseable {
           if (error != ErrorCode.NONE) {
             result.completeExceptionally(
                 new IOException(
-                    "Failed to read the dynamic config of broker "
+                    "Failed to read /config/brokers/"
                         + brokerId
                         + " from ZooKeeper ("
                         + error
