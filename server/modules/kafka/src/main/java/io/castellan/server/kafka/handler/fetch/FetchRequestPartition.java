@@ -54,6 +54,11 @@ public final class FetchRequestPartition {
   }
 
   void updateRequest(Fetch.Request.Partition updated) {
+    if (updated.currentLeaderEpoch() != request.currentLeaderEpoch()) {
+      // A follower discards a response that a new epoch has overtaken. On an idle partition it
+      // would never learn the high watermark.
+      highWatermark = NOT_SENT;
+    }
     request = updated;
   }
 

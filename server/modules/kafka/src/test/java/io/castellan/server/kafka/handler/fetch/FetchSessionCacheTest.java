@@ -42,6 +42,20 @@ class FetchSessionCacheTest {
   private final FetchSessionCache sessions = new FetchSessionCache(2, clock, MAX_PARK_MS);
 
   @Test
+  void offsetsAreSentAgainInANewLeaderEpoch() {
+    int id = fullFetch(2).sessionId();
+    var inNewEpoch =
+        new Fetch.Request.Partition(
+            1, 5, 0, -1, -1, PARTITION_MAX_BYTES, Uuid.ZERO, Long.MAX_VALUE);
+    var topic =
+        new Fetch.Request.Topic("t", Uuid.ZERO, List.of(partitionRequest(0, 0), inNewEpoch));
+
+    FetchContext context = open(id, 1, List.of(topic));
+
+    assertEquals("{1}", context.finish(responses(context, 7, 0)).included().toString());
+  }
+
+  @Test
   void incrementalFetchReturnsOnlyChangedPartitionsAndRotatesReadOrder() {
     int id = fullFetch(3).sessionId();
     assertTrue(id > 0);
