@@ -53,10 +53,12 @@ public final class KraftCluster implements AutoCloseable {
 
   /**
    * What Apache Kafka logs as an error in normal operation: a request to a controller that is not
-   * active, a partition that is added to a topic, and work that is late on a busy machine.
+   * active or has no metadata yet, a partition that is added to a topic, and work that is late on a
+   * busy machine.
    */
   private static final String APACHE_ROUTINE_ERRORS =
-      "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded|Exceptionally slow controller event";
+      "ControllerApis .*\\n.*NotControllerException|to exist, but it was missing. Creating|controller event queue overloaded|Exceptionally slow controller event"
+          + "|ControllerApis .*DESCRIBE_CLUSTER.*\\n.*There is no finalized MetadataVersion";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(2);

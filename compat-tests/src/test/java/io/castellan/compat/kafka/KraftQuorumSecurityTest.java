@@ -54,9 +54,6 @@ class KraftQuorumSecurityTest {
       cluster
           .controllers()
           .forEach(id -> cluster.configure(id, "controller.quorum.voters=" + voters));
-      // A new node asks for the cluster id, which Apache Kafka refuses until it has a quorum.
-      cluster.allowError(
-          "ControllerApis .*DESCRIBE_CLUSTER.*\\n.*There is no finalized MetadataVersion");
       cluster.format(APACHE_4_4);
       cluster.start(APACHE_4_4, 3);
       cluster.start(CASTELLAN, 1);
