@@ -77,6 +77,8 @@ class ValidatorParityTest {
       Pattern.compile(
           String.join(
               "|",
+              // Apache Kafka refuses this too, but in its controller and not in a validator.
+              "Broker-level min.insync.replicas cannot be altered while ELR",
               // No node or group works with these.
               "is too low. Use a value of at least 1$",
               "at least group.min.session.timeout.ms",
