@@ -110,9 +110,14 @@ class CastellanControllingApacheBrokersTest {
       }
 
       cluster.run(0, ApacheCliTool.TOPICS, "--delete --topic t|alone");
-      assertEquals(
-          "",
-          cluster.run(1, ApacheCliTool.TOPICS, "--list").replace("__consumer_offsets", "").strip());
+      Await.until(
+          "broker 1 to forget the topics",
+          TIMEOUT,
+          () ->
+              cluster
+                  .run(1, ApacheCliTool.TOPICS, "--list")
+                  .replace("__consumer_offsets", "")
+                  .isBlank());
       assertStoppingBrokerRejectsWritesAfterHandoff(cluster, broker1, broker2);
       castellan.stop();
       zooKeeper.stop();

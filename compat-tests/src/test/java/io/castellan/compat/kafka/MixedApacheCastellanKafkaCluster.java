@@ -176,7 +176,10 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
         new ArrayList<>(List.of("--bootstrap-server", "127.0.0.1:" + port(id)));
     arguments.addAll(List.of(options.split(" ")));
     CliToolResult run = tools.runWithInput(tool, input, arguments.toArray(new String[0]));
-    assertEquals(0, run.exitCode(), run::toString);
+    if (run.exitCode() != 0) {
+      // Not an assertion, so that a wait goes on while a broker has yet to learn of a new topic.
+      throw new IllegalStateException(run.toString());
+    }
     return run.out();
   }
 

@@ -18,6 +18,7 @@ import io.castellan.compat.harness.ServerProcess;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
@@ -124,7 +125,15 @@ class KraftConversionTest {
       contents.write("before");
       long consumed = consumeWithNewProtocol(nodes);
       assertEquals(300, consumed);
-      List<String> before = contents.read();
+      List<String> before = new ArrayList<>();
+      Await.until(
+          "release 0.2 to describe the new topic's config",
+          Await.scaledTimeout(60),
+          () -> {
+            before.clear();
+            before.addAll(contents.read());
+            return before.contains("before retention.ms=86400000");
+          });
       Uuid topicId = contents.topicId();
       nodes.stopVoters();
 
