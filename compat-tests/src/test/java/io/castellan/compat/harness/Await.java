@@ -64,7 +64,8 @@ public final class Await {
         "Timed out after "
             + timeout.toMillis() * TIMEOUT_FACTOR
             + " ms waiting for: "
-            + description,
+            + description
+            + (lastException == null ? "" : " (" + lastException + ")"),
         lastException);
   }
 }

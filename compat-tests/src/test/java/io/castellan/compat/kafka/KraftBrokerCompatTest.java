@@ -11,6 +11,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.compat.client.OldAdminClient;
 import io.castellan.compat.harness.ApacheCliTool;
+import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
@@ -24,6 +25,7 @@ import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.DeleteAcls;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -31,6 +33,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
@@ -67,6 +70,8 @@ class KraftBrokerCompatTest {
   private final List<Path> logDirs = List.of(workspace.directory("a"), workspace.directory("b"));
   private final int amqpPort = PortAllocator.free();
   private final Admin admin = cluster.admin();
+  private final ApacheCliToolRunner tools =
+      new ApacheCliToolRunner(ApacheRelease.TOOLS_4_4_0).withSharedClassLoader();
 
   private static List<String> config() {
     List<String> config = new ArrayList<>(KraftCluster.LIGHTWEIGHT_CONFIG);
@@ -108,6 +113,7 @@ class KraftBrokerCompatTest {
   @AfterAll
   void stop() {
     try (workspace;
+        tools;
         cluster) {
       admin.close(Duration.ZERO);
       cluster.stopAll();
@@ -248,7 +254,11 @@ class KraftBrokerCompatTest {
     admin.unregisterBroker(APACHE).all().get();
   }
 
-  private void moveReplica(int partition, Path logDir) {
+  /**
+   * Returns once the controller has recorded the directory, which the broker reports after the
+   * move.
+   */
+  private void moveReplica(int partition, Path logDir) throws IOException {
     TopicPartitionReplica replica = new TopicPartitionReplica("t", partition, CASTELLAN);
     Await.until(
         replica + " to be in " + logDir,
@@ -256,6 +266,32 @@ class KraftBrokerCompatTest {
         () -> {
           admin.alterReplicaLogDirs(Map.of(replica, logDir.toString())).all().get();
           return Files.isDirectory(logDir.resolve("t-" + partition));
+        });
+    List<String> meta = Files.readAllLines(logDir.resolve("meta.properties"));
+    Path log = cluster.directory(1).resolve("logs/__cluster_metadata-0/00000000000000000000.log");
+    // Only this topic has two replicas.
+    Pattern assigned =
+        Pattern.compile("\"partitionId\":" + partition + ",.*\"directories\":\\[\"([^\"]+)\",");
+    Await.until(
+        "the controller to know the directory of " + replica,
+        TIMEOUT,
+        () -> {
+          String dump =
+              tools
+                  .run(
+                      ApacheCliTool.DUMP_LOG,
+                      "--cluster-metadata-decoder",
+                      "--files",
+                      log.toString())
+                  .out();
+          return meta.contains(
+              "directory.id="
+                  + assigned
+                      .matcher(dump)
+                      .results()
+                      .reduce((first, last) -> last)
+                      .orElseThrow()
+                      .group(1));
         });
   }
 
