@@ -65,7 +65,8 @@ final class ClusterContents implements AutoCloseable {
   void write(String name) throws Exception {
     try (Admin admin = admin()) {
       List<NewTopic> topics = new ArrayList<>();
-      topics.add(new NewTopic(name, 1, (short) 2).configs(Map.of("retention.ms", "86400000")));
+      // Before 0.4, a ZooKeeper-mode broker without a replica may not know the config.
+      topics.add(new NewTopic(name, 1, (short) 3).configs(Map.of("retention.ms", "86400000")));
       if (!admin.listTopics().names().get().contains(RECORDS)) {
         topics.add(new NewTopic(RECORDS, 3, (short) 3));
         topics.add(new NewTopic(TRANSACTIONS, 1, (short) 3));

@@ -110,17 +110,7 @@ final class ShareService implements AutoCloseable {
         new DeadLetterTopicManager(
             groupConfigs::deadLetterTopics,
             metadataCache::image,
-            new DeadLetterTopicManager.TopicOperations() {
-              @Override
-              public void create(String name) {
-                topicCreator.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS);
-              }
-
-              @Override
-              public void loadConfig(String name, Runnable callback) {
-                topicStore.loadConfigs(List.of(name), callback);
-              }
-            });
+            name -> topicCreator.create(List.of(deadLetterTopic(name)), CREATION_BACKOFF_MS));
     DeadLetterTopicProducer deadLetters =
         new DeadLetterTopicProducer(
             groupConfigs::deadLetterConfig,

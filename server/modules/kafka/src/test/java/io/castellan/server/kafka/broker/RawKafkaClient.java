@@ -27,7 +27,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A blocking test client that can send any Kafka API in any version. */
-final class RawKafkaClient implements AutoCloseable {
+public final class RawKafkaClient implements AutoCloseable {
   private static final int TIMEOUT_MS = 20_000;
 
   /**
@@ -41,7 +41,7 @@ final class RawKafkaClient implements AutoCloseable {
   private final DataInputStream in;
   private int correlationId;
 
-  RawKafkaClient(InetSocketAddress address) throws IOException {
+  public RawKafkaClient(InetSocketAddress address) throws IOException {
     this(address, 1 << 16);
   }
 
@@ -64,7 +64,7 @@ final class RawKafkaClient implements AutoCloseable {
    * @param responseType the response class of {@code api}
    * @param request the request; fields that the version lacks are omitted
    */
-  <R extends Record> R sendAndReceive(
+  public <R extends Record> R sendAndReceive(
       Class<R> responseType, ApiKey api, int version, Record request) throws IOException {
     return responseType.cast(receive(api, version, send(api, version, request)));
   }

@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +34,19 @@ record UpdateMetadataDeltaBuilder(UpdateMetadata.Request request, int version) {
   private static final int FIRST_WITH_LISTENERS = 3;
   private static final List<String> PROTOCOLS =
       List.of("PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL");
+
+  /** Returns the topics that the image lacks, or has under an earlier ID. */
+  List<String> newTopics(ClusterImage image) {
+    return Stream.concat(
+            request.topicStates().stream()
+                .filter(topic -> sameTopic(image.topic(topic.topicName()), topic.topicId()) == null)
+                .map(UpdateMetadata.Request.TopicState::topicName),
+            request.ungroupedPartitionStates().stream()
+                .map(UpdateMetadata.Request.PartitionState::topicName)
+                .filter(name -> image.topic(name) == null))
+        .distinct()
+        .toList();
+  }
 
   ClusterMetadataDelta deltaFrom(ClusterImage image) {
     ClusterMetadataDelta delta = new ClusterMetadataDelta();

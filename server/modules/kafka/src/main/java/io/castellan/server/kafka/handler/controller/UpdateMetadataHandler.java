@@ -27,14 +27,20 @@ public final class UpdateMetadataHandler
       RequestContext context,
       UpdateMetadata.Request request,
       KafkaRequestResponder<UpdateMetadata.Response> responder) {
-    ErrorCode epochError =
-        controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
-    if (epochError != ErrorCode.NONE) {
-      responder.send(new UpdateMetadata.Response(epochError.code()));
-      return;
-    }
-    controlPlane.publish(
-        image -> new UpdateMetadataDeltaBuilder(request, context.version()).deltaFrom(image),
-        () -> responder.send(new UpdateMetadata.Response(ErrorCode.NONE.code())));
+    var update = new UpdateMetadataDeltaBuilder(request, context.version());
+    // Clients ask any broker for a topic's config, so it is loaded before the topic becomes
+    // visible.
+    controlPlane.loadTopicConfigs(
+        update.newTopics(controlPlane.image()),
+        () -> {
+          ErrorCode error =
+              controlPlane.validateEpochs(request.controllerEpoch(), request.brokerEpoch());
+          Runnable respond = () -> responder.send(new UpdateMetadata.Response(error.code()));
+          if (error == ErrorCode.NONE) {
+            controlPlane.publish(update::deltaFrom, respond);
+          } else {
+            respond.run();
+          }
+        });
   }
 }

@@ -4,8 +4,7 @@ import io.castellan.server.config.ShareGroupDeadLetterSettings;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.logs.LogCluster;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -16,32 +15,9 @@ public final class DeadLetterTopicManager {
   /** The default of {@code message.max.bytes}. */
   private static final int MAX_BATCH_BYTES = 1_048_588;
 
-  /**
-   * The cluster operations that this class needs: creating a dead-letter topic and loading its
-   * config.
-   */
-  public interface TopicOperations {
-    /** Requests the creation of a topic. */
-    void create(String name);
-
-    /**
-     * Loads a topic's config. This is needed because the config of a new topic is sent only to the
-     * brokers that host one of its replicas.
-     *
-     * @param callback runs once the config is loaded
-     */
-    void loadConfig(String name, Runnable callback);
-  }
-
   private final Supplier<ShareGroupDeadLetterSettings> brokerConfig;
   private final Supplier<ClusterImage> cluster;
-  private final TopicOperations operations;
-
-  /**
-   * The dead-letter topics that are being created. Such a topic may already appear in this broker's
-   * metadata before its topic config has arrived.
-   */
-  private final Set<String> topicsBeingCreated = ConcurrentHashMap.newKeySet();
+  private final Consumer<String> creator;
 
   /**
    * Creates a manager for dead-letter topics.
@@ -51,10 +27,10 @@ public final class DeadLetterTopicManager {
   public DeadLetterTopicManager(
       Supplier<ShareGroupDeadLetterSettings> brokerConfig,
       Supplier<ClusterImage> cluster,
-      TopicOperations operations) {
+      Consumer<String> creator) {
     this.brokerConfig = brokerConfig;
     this.cluster = cluster;
-    this.operations = operations;
+    this.creator = creator;
   }
 
   /**
@@ -93,29 +69,8 @@ public final class DeadLetterTopicManager {
     return limit == null ? MAX_BATCH_BYTES : Integer.parseInt(limit);
   }
 
-  /** Loads a topic's config; see {@link TopicOperations#loadConfig}. */
-  void loadConfig(String name, Runnable callback) {
-    operations.loadConfig(name, callback);
-  }
-
-  /**
-   * Requests the creation of a dead-letter topic. The topic is tracked as being created until
-   * {@link #markUsable} is called.
-   */
+  /** Requests the creation of a dead-letter topic. */
   void create(String name) {
-    topicsBeingCreated.add(name);
-    operations.create(name);
-  }
-
-  boolean isBeingCreated(String name) {
-    return topicsBeingCreated.contains(name);
-  }
-
-  /**
-   * Records that the dead-letter topic exists and has passed validation, so that it no longer
-   * counts as being created.
-   */
-  void markUsable(String name) {
-    topicsBeingCreated.remove(name);
+    creator.accept(name);
   }
 }

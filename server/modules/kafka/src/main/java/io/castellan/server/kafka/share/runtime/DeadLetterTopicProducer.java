@@ -81,7 +81,6 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
     private final Runnable onComplete;
     private long next;
     private int attempts;
-    private boolean configLoaded;
 
     WriteTask(
         SharePartitionKey key,
@@ -124,12 +123,7 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
       }
       TopicImage topic = topics.find(target.topic);
       String rejectionReason = topics.validate(target.topic, topic);
-      if (rejectionReason != null && topic != null && !configLoaded) {
-        configLoaded = true;
-        topics.loadConfig(target.topic, () -> run(WriteTask::writeNext));
-      } else if (rejectionReason != null && topic != null && topics.isBeingCreated(target.topic)) {
-        retry(rejectionReason);
-      } else if (rejectionReason != null) {
+      if (rejectionReason != null) {
         if (loggedWarnings.add(key.groupId() + " " + rejectionReason)) {
           log.warn(
               "Cannot use a share group's dead-letter topic; undeliverable records are skipped without being copied to it"
@@ -143,7 +137,6 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
         topics.create(target.topic);
         retry("the topic is being created");
       } else {
-        topics.markUsable(target.topic);
         write(target, topic);
       }
     }
@@ -188,7 +181,6 @@ public final class DeadLetterTopicProducer implements DeadLetterWriter {
     }
 
     private void retry(String reason) {
-      configLoaded = false;
       if (++attempts < MAX_ATTEMPTS) {
         long backoffMs = BACKOFF.delayMs(attempts);
         timer.execute(() -> timer.schedule(backoffMs, () -> run(WriteTask::writeNext)));

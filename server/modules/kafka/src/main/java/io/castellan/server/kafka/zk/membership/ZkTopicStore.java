@@ -399,12 +399,14 @@ public final class ZkTopicStore implements TopicStore {
 
   @Override
   public void loadConfigs(Collection<String> topics, Runnable onLoaded) {
-    lane.execute(
+    Runnable read =
         () ->
             new KafkaClusterZnodeReader(znodes)
                 .topicConfigs(
                     topics,
-                    configs -> metadataCache.applyMetadataUpdate(image -> configs, onLoaded)));
+                    configs -> metadataCache.applyMetadataUpdate(image -> configs, onLoaded));
+    // The controller may have found the topic on a ZooKeeper server that is ahead of this broker's.
+    lane.execute(topics.isEmpty() ? read : () -> znodes.sync(read));
   }
 
   @Override

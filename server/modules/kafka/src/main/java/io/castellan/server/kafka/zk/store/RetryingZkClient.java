@@ -13,6 +13,7 @@ import io.castellan.zk.protocol.message.GetChildren;
 import io.castellan.zk.protocol.message.GetData;
 import io.castellan.zk.protocol.message.Multi;
 import io.castellan.zk.protocol.message.SetData;
+import io.castellan.zk.protocol.message.Sync;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Iterator;
@@ -109,6 +110,11 @@ public final class RetryingZkClient {
         null,
         CreateMode.PERSISTENT,
         ignored -> createAll(paths.subList(1, paths.size()), done));
+  }
+
+  /** Waits until reads see everything that the ensemble has committed. */
+  public void sync(Runnable done) {
+    this.<Sync.Response>retryRead("/", callback -> zk.sync("/", callback), result -> done.run());
   }
 
   public void exists(
