@@ -247,6 +247,11 @@ public final class MemoryCluster implements AutoCloseable {
     public ElectableLog electable(String topic, int partition) {
       return new ElectableLog() {
         @Override
+        public int epochAt(long offset) {
+          return -1;
+        }
+
+        @Override
         public void markIfInSync() {}
 
         @Override

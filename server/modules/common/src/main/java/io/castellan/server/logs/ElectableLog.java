@@ -23,6 +23,9 @@ public interface ElectableLog {
   /** Fails if the partition has a leader, or this node has no usable replica. */
   CompletableFuture<Tail> tail();
 
+  /** Returns the leader epoch of the record at an offset, or -1. */
+  int epochAt(long offset);
+
   /**
    * Asks the controller to make this replica the leader. Nothing happens unless the partition is
    * still in that epoch, and the controller is Castellan's.

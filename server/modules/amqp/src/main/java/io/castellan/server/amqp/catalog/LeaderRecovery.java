@@ -1,5 +1,7 @@
 package io.castellan.server.amqp.catalog;
 
+import static java.util.Objects.requireNonNull;
+
 import io.castellan.server.amqp.catalog.core.MajorityElection;
 import io.castellan.server.amqp.catalog.core.TopicView;
 import io.castellan.server.amqp.catalog.core.TopicView.Kind;
@@ -114,7 +116,8 @@ public final class LeaderRecovery {
 
   private void standForElection(Vacancy vacancy, List<Integer> replicas, Map<Integer, Tail> tails) {
     if (MajorityElection.safeWinner(tails, replicas.size(), cluster.minInSync(vacancy.topic))
-        == cluster.brokerId()) {
+            == cluster.brokerId()
+        && (LogCluster.isPrivate(vacancy.topic) || coversAll(vacancy, tails))) {
       log.info(
           "Claiming a log without a leader, as the most complete of a majority log={}-{} voters={}",
           vacancy.topic,
@@ -122,6 +125,12 @@ public final class LeaderRecovery {
           tails.keySet());
       replica(vacancy).claim(vacancy.leaderEpoch);
     }
+  }
+
+  private boolean coversAll(Vacancy vacancy, Map<Integer, Tail> tails) {
+    Tail own = requireNonNull(tails.get(cluster.brokerId()));
+    return tails.values().stream()
+        .allMatch(voter -> MajorityElection.covers(own, replica(vacancy)::epochAt, voter));
   }
 
   /**

@@ -41,6 +41,12 @@ record LocalElectableLog(
   }
 
   @Override
+  public int epochAt(long offset) {
+    PartitionHandle handle = partitions.find(partition);
+    return handle == null ? -1 : handle.view().leaderEpochForOffset(offset);
+  }
+
+  @Override
   public void claim(int leaderEpoch) {
     TopicImage topic = metadata.image().topic(partition.topic());
     PartitionImage state = topic == null ? null : topic.partition(partition.partition());

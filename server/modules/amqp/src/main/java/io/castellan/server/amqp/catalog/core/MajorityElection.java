@@ -5,6 +5,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.LongToIntFunction;
 
 /**
  * Chooses the leader of a partition whose ISR is down. Logs are compared as in §5.4.1 of the Raft
@@ -28,8 +29,8 @@ public final class MajorityElection {
 
   /**
    * Returns the replica whose log is the most up to date, or -1 if there is none. A log that ends
-   * in a later epoch has all that was confirmed in earlier ones, because a new leader commits a
-   * record of its own first.
+   * in a later epoch has all that was confirmed in earlier ones, if a new leader commits a record
+   * of its own first. Otherwise see {@link #covers}.
    *
    * @param tails by broker id, all of one leader epoch
    */
@@ -46,5 +47,20 @@ public final class MajorityElection {
             .max(Map.Entry.comparingByValue(upToDate))
             .map(Map.Entry::getKey)
             .orElse(-1);
+  }
+
+  /**
+   * Returns whether the winner is known to have all that a voter may have committed. A stream's new
+   * leader commits the records that it inherits without adding one, so a later last epoch proves
+   * nothing until a record of it is committed (figure 8 of the Raft paper).
+   *
+   * @param epochAt the epoch of the winner's record at an offset
+   */
+  public static boolean covers(Tail winner, LongToIntFunction epochAt, Tail voter) {
+    return !voter.intact()
+        || voter.lastEpoch() < 0
+        || voter.endOffset() <= winner.committedOffset()
+        || epochAt.applyAsInt(voter.endOffset() - 1) == voter.lastEpoch()
+        || epochAt.applyAsInt(winner.committedOffset() - 1) > voter.lastEpoch();
   }
 }

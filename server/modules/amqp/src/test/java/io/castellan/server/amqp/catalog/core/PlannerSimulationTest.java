@@ -2,6 +2,7 @@ package io.castellan.server.amqp.catalog.core;
 
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.amqp.catalog.core.NodeView.KafkaUse;
@@ -17,6 +18,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.IntFunction;
+import java.util.function.LongToIntFunction;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -200,6 +202,17 @@ class PlannerSimulationTest {
     assertEquals(
         -1, MajorityElection.safeWinner(Map.of(1, behind, 2, new Tail(5, 3, 10, 10, false)), 3, 2));
     assertEquals(-1, MajorityElection.safeWinner(Map.of(1, behind, 2, behind), 3, 1));
+  }
+
+  @Test
+  void anUncommittedLaterEpochDoesNotOverruleADivergedStream() {
+    LongToIntFunction epochAt = offset -> offset < 10 ? 1 : 2;
+    Tail uncommitted = new Tail(5, 2, 12, 8, true);
+    Tail diverged = new Tail(5, 1, 13, 8, true);
+    assertFalse(MajorityElection.covers(uncommitted, epochAt, diverged));
+    assertTrue(MajorityElection.covers(uncommitted, epochAt, uncommitted));
+    assertTrue(MajorityElection.covers(uncommitted, epochAt, new Tail(5, 1, 10, 8, true)));
+    assertTrue(MajorityElection.covers(new Tail(5, 2, 12, 11, true), epochAt, diverged));
   }
 
   @Test
