@@ -6,6 +6,7 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.HttpUrl;
 import io.castellan.server.tls.TlsContext;
 import java.io.EOFException;
+import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -28,11 +29,14 @@ import org.apache.hc.core5.http.ConnectionClosedException;
 import org.apache.hc.core5.http.Header;
 import org.apache.hc.core5.http.HttpException;
 import org.apache.hc.core5.http.MalformedChunkCodingException;
-import org.apache.hc.core5.http.NoHttpResponseException;
+import org.apache.hc.core5.http.TruncatedChunkException;
 import org.apache.hc.core5.http.config.Http1Config;
 import org.apache.hc.core5.http.impl.io.DefaultBHttpClientConnection;
+import org.apache.hc.core5.http.impl.io.DefaultHttpResponseParser;
+import org.apache.hc.core5.http.io.HttpMessageParser;
 import org.apache.hc.core5.http.io.entity.ByteArrayEntity;
 import org.apache.hc.core5.http.message.BasicClassicHttpRequest;
+import org.apache.hc.core5.http.message.BasicHeader;
 import org.apache.hc.core5.http.message.MessageSupport;
 import org.jspecify.annotations.Nullable;
 
@@ -232,7 +236,11 @@ public final class BlockingHttpClient implements AutoCloseable {
             .setMaxLineLength(MAX_LINE_BYTES)
             .setMaxHeaderCount(MAX_HEADERS)
             .build();
-    var connection = new DefaultBHttpClientConnection(limits, null, UTF_8.newEncoder());
+    HttpMessageParser<ClassicHttpResponse> parser =
+        (buffer, in) -> new DefaultHttpResponseParser(limits).parse(buffer, failingAtEnd(in));
+    var connection =
+        new DefaultBHttpClientConnection(
+            limits, null, UTF_8.newEncoder(), null, null, null, config -> parser);
     connection.bind(socket);
     try {
       connection.sendRequestHeader(request);
@@ -245,6 +253,8 @@ public final class BlockingHttpClient implements AutoCloseable {
       InputStream content = InputStream.nullInputStream();
       if (!request.getMethod().equals("CONNECT")
           && MessageSupport.canResponseHaveBody(request.getMethod(), response)) {
+        // RFC 2616 allowed this name for no encoding, which HttpCore refuses.
+        response.removeHeader(new BasicHeader("Transfer-Encoding", "identity"));
         connection.receiveResponseEntity(response);
         content = response.getEntity().getContent();
       }
@@ -254,12 +264,26 @@ public final class BlockingHttpClient implements AutoCloseable {
           response.getCode(),
           location == null ? null : location.getValue(),
           content.read() < 0 ? new String(body, UTF_8) : null);
-    } catch (NoHttpResponseException | ConnectionClosedException e) {
+    } catch (ConnectionClosedException | TruncatedChunkException e) {
       throw new EOFException("the connection was closed before the end of the response");
     } catch (HttpException | MalformedChunkCodingException | IllegalArgumentException e) {
       // The library's message quotes the response, which may echo a secret.
       throw new IOException("the response is incomplete or not HTTP");
     }
+  }
+
+  /** HttpCore takes the end of the stream for the end of the headers, and so for an empty body. */
+  private static InputStream failingAtEnd(InputStream stream) {
+    return new FilterInputStream(stream) {
+      @Override
+      public int read(byte[] bytes, int offset, int length) throws IOException {
+        int count = super.read(bytes, offset, length);
+        if (count < 0) {
+          throw new ConnectionClosedException();
+        }
+        return count;
+      }
+    };
   }
 
   private static void close(Socket socket) {

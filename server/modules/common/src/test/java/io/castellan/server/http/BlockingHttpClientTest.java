@@ -11,6 +11,7 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.TlsStore;
 import io.castellan.server.tls.TestIdentity;
 import io.castellan.server.tls.TlsContext;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -99,6 +100,7 @@ class BlockingHttpClientTest {
   @ValueSource(
       strings = {
         OK,
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: identity\r\n\r\nbody",
         "HTTP/1.0 200 OK\r\n\r\nbody",
         "HTTP/1.1 103 Early Hints\r\n\r\n" + OK,
         "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nb\r\n3\r\nody\r\n0\r\n\r\n"
@@ -113,6 +115,16 @@ class BlockingHttpClientTest {
   void incompleteResponseFails(String response) {
     var unused = serve(socket -> respond(socket, response));
     assertThrows(IOException.class, () -> get(client));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {OK, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nbody"})
+  void responseThatIsCutAtAnyByteFails(String response) {
+    for (int length = 0; length < response.length(); length++) {
+      String part = response.substring(0, length);
+      var unused = serve(socket -> respond(socket, part));
+      assertThrows(EOFException.class, () -> get(client), part);
+    }
   }
 
   @Test
