@@ -39,7 +39,7 @@ public final class AuthorizationHeader {
   }
 
   private static String value(String scheme, String header) {
-    String[] parts = header.strip().split(" +", 2);
+    String[] parts = header.strip().split("[ \t]+", 2);
     return parts.length == 2 && parts[0].equalsIgnoreCase(scheme) ? parts[1] : "";
   }
 }

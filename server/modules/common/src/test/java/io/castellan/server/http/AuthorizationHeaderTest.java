@@ -28,4 +28,10 @@ class AuthorizationHeaderTest {
     assertNull(AuthorizationHeader.parseBasic(header));
     assertEquals("", AuthorizationHeader.parseBearer(header));
   }
+
+  @Test
+  void skipsTabsAfterTheScheme() {
+    assertEquals(
+        new AuthorizationHeader.Basic("u", "p"), AuthorizationHeader.parseBasic("Basic \tdTpw"));
+  }
 }
