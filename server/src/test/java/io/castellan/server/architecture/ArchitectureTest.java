@@ -195,7 +195,7 @@ class ArchitectureTest {
                 .dependOnClassesThat(in("server.kafka.zk", "server.zkclient", "zk.protocol")),
             dependency("server.kafka.handler", "server.kafka.zk.store")),
         new Rule(
-            "the packages that both servers share depend on neither",
+            "the packages that ZooKeeper and the broker share depend on neither",
             noClasses()
                 .that(
                     in(
@@ -440,6 +440,29 @@ class ArchitectureTest {
             "io\\.netty\\.handler\\.codec\\.http\\.[A-Z].*",
             in("server.http"),
             "io.netty.handler.codec.http.QueryStringDecoder"),
+        // A second router would need the path. These classes pass it to HttpRouter, log it, or
+        // compare it with a prefix or a few fixed paths.
+        new Rule(
+            "HttpRouter matches paths to routes",
+            noClasses()
+                .that(not(in("server.http")))
+                .and()
+                .haveNameNotMatching(
+                    ".*\\.(AdminServer|PrometheusEndpoint|ControlRoutes|SchemaRegistry|RegistryRequest"
+                        + "|Management(Handler|Request|Console)?|Metrics"
+                        + "|ClusterMounts|ConsoleServer|RequestWorkers|WebRequest)")
+                .should()
+                .accessTargetWhere(
+                    describe(
+                        "reads a request's path",
+                        access ->
+                            access
+                                .getTarget()
+                                .getFullName()
+                                .matches(
+                                    ".*\\.(HttpCall\\.(path|uri)|HttpTarget\\.(segments|nonEmptySegments))\\(\\)"))),
+            "server.amqp",
+            "String route(io.castellan.server.http.HttpCall call) { return call.path(); }"),
         onlyUsedIn(
             "ZooKeeper and the broker do not load Jackson's data binding",
             ".*\\.jackson\\.databind\\..*|.*\\.JsonMappers",
