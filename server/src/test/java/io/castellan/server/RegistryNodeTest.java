@@ -53,6 +53,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.resource.PatternType;
@@ -173,6 +174,32 @@ class RegistryNodeTest {
 
       var stored = plain.send(TopicCalls.fetch(new TopicCalls.From("_schemas", 0, 2, 1))).get();
       assertEquals(0, new RecordBatch().wrap(stored.batches(), 0).partitionLeaderEpoch());
+    }
+  }
+
+  @Test
+  void conditionalAppendNeedsClusterAction() throws Exception {
+    config.put("authorizer.class.name", "kafka.security.authorizer.AclAuthorizer");
+    config.put("allow.everyone.if.no.acl.found", "true");
+    try (Node node = start();
+        Admin admin = Admin.create(client);
+        KafkaSender writer =
+            cluster(node).client(cluster(node).brokerId(), ConditionalAppend.LEGACY_CLIENT_ID)) {
+      assertEquals(1, registry.id("a", "A"));
+      var resource =
+          new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL);
+      var onlyAlter =
+          new AccessControlEntry(
+              "User:ANONYMOUS", "*", AclOperation.ALTER, AclPermissionType.ALLOW);
+      admin.createAcls(List.of(new AclBinding(resource, onlyAlter))).all().get();
+      await("the ACL", () -> !admin.describeAcls(AclBindingFilter.ANY).values().get().isEmpty());
+
+      for (ByteBuf batch :
+          List.of(ConditionalAppend.at(0, batch(0)), ConditionalAppend.at(2, batch(0)), batch(2))) {
+        assertEquals("CLUSTER_AUTHORIZATION_FAILED -1", append(writer, batch));
+      }
+      assertRefused(50001, "needs ClusterAction", registry.register("b", "B"));
+      assertEquals("NONE 2", append(writer, batch(0)));
     }
   }
 

@@ -70,6 +70,12 @@ public final class TxnVerifyingBatchAppender {
       ByteBuf records,
       AppendOptions options,
       Consumer<LogAppendResult> callback) {
+    // A conditional append skips some checks, so only a broker may ask for it.
+    if (ConditionalAppend.isRequested(records, options.context.clientId())
+        && !options.context.authorizeCluster(KafkaAclOperation.CLUSTER_ACTION)) {
+      callback.accept(errorResult(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
+      return;
+    }
     String transactionalId = options.transactionalId;
     RecordBatch batch = transactionalBatch(records);
     if (batch == null) {
@@ -123,19 +129,15 @@ public final class TxnVerifyingBatchAppender {
       Consumer<LogAppendResult> callback) {
     return new PartitionAppendRequest(
         records,
-        isConditional(records, options.context) ? AppendOrigin.RECORD_LOG : AppendOrigin.CLIENT,
+        ConditionalAppend.isRequested(records, options.context.clientId())
+            ? AppendOrigin.RECORD_LOG
+            : AppendOrigin.CLIENT,
         options.acks,
         options.timeoutMs,
         -1,
         guard,
         options.onWritten,
         callback);
-  }
-
-  /** A conditional append skips some checks, so only a broker may ask for it. */
-  private static boolean isConditional(ByteBuf records, RequestContext context) {
-    return ConditionalAppend.isRequested(records, context.clientId())
-        && context.authorizeClusterWithoutLogging(KafkaAclOperation.CLUSTER_ACTION);
   }
 
   /** Returns the first batch if it is transactional, otherwise null. */

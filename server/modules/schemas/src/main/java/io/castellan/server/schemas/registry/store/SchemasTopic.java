@@ -200,6 +200,10 @@ final class SchemasTopic implements AutoCloseable {
               RegistryException.STORE_FAILED,
               "Broker %d, which leads topic %s, refused the write (%s). The leader must be a Castellan broker of this version or later"
                   .formatted(leader, name, response.errorMessage()));
+      case CLUSTER_AUTHORIZATION_FAILED ->
+          throw new RegistryException(
+              RegistryException.STORE_FAILED,
+              "The write needs ClusterAction. Add the brokers' own user to super.users");
       case OFFSET_OUT_OF_RANGE -> throw new IOException("other writes to it came first");
       default -> check(response.errorCode());
     }
