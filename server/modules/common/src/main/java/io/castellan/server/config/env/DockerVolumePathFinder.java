@@ -1,14 +1,13 @@
 package io.castellan.server.config.env;
 
 import io.castellan.server.config.ConfigException;
+import io.castellan.server.storage.MountPoints;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Properties;
 import java.util.Set;
@@ -26,7 +25,6 @@ final class DockerVolumePathFinder {
   /** The value of CASTELLAN_DATA_DIR in Castellan's image. */
   private static final String IMAGE_DATA_DIR = "/var/lib/castellan";
 
-  private static final int MOUNT_POINT_FIELD = 4;
   private static final String META_PROPERTIES = "meta.properties";
   private static final String ZOOKEEPER_FILES = "version-2";
 
@@ -60,19 +58,7 @@ final class DockerVolumePathFinder {
     this.defaultDir = Path.of(chosenDir == null ? fallbackDir : chosenDir);
     this.inImage = IMAGE_DATA_DIR.equals(chosenDir);
     boolean chosen = chosenDir != null && !inImage;
-    this.mountPoints = chosen ? Set.of() : readMountPoints(path("/proc/self/mountinfo"));
-  }
-
-  private static Set<String> readMountPoints(Path mountInfo) {
-    Set<String> mountPoints = new HashSet<>();
-    try {
-      for (String line : Files.readAllLines(mountInfo, StandardCharsets.ISO_8859_1)) {
-        mountPoints.add(line.split(" ", -1)[MOUNT_POINT_FIELD]);
-      }
-    } catch (IOException notLinux) {
-      return Set.of();
-    }
-    return mountPoints;
+    this.mountPoints = chosen ? Set.of() : MountPoints.read(path(MountPoints.TABLE));
   }
 
   Path path(String absolute) {

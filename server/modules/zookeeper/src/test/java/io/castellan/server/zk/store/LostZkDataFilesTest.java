@@ -68,6 +68,29 @@ class LostZkDataFilesTest {
     assertTrue(Files.isDirectory(layout.logDirectory()));
   }
 
+  @Test
+  void tellsUnmountedBindMountFromDeletion() throws IOException {
+    Path mount = Files.createDirectory(directory.toRealPath().resolve("zk volume"));
+    Path data = Files.createSymbolicLink(directory.resolve("link"), mount).resolve("data");
+    Path table =
+        Files.writeString(
+            directory.resolve("mountinfo"),
+            "2 1 8:1 /source " + mount.toString().replace(" ", "\\040") + " rw\n");
+    ZkDataDirLayout layout = ZkDataDirLayout.open(data, data);
+    UnmountedDataDirDetector volumes = new UnmountedDataDirDetector(layout, table);
+
+    Files.delete(layout.logDirectory());
+    Files.delete(data);
+    volumes.ensureDirectories();
+    assertTrue(Files.isDirectory(layout.logDirectory()));
+
+    // An unmount uncovers another directory of the same device.
+    Files.move(mount, directory.resolve("source"));
+    Files.createDirectory(mount);
+    assertThrows(StorageException.class, volumes::ensureDirectories);
+    assertFalse(Files.exists(data));
+  }
+
   private ZkDataDirectories open(ZnodeTree tree) {
     Map<String, String> config =
         Map.of("dataDir", directory.toString(), "clientPort", "0", "preAllocSize", "64");
