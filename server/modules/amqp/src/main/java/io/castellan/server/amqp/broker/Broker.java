@@ -184,6 +184,8 @@ public final class Broker implements ShardHost, AutoCloseable {
    * @param defaults what a new cluster starts with
    */
   public void join(List<Definition> defaults) throws InterruptedException {
+    // Listeners get no replay of earlier changes, so those that index the definitions must have
+    // been added by now.
     control.start();
     monitor.start();
     cluster.onChange(this::onClusterChanged);
@@ -212,6 +214,7 @@ public final class Broker implements ShardHost, AutoCloseable {
     if (!closed && refreshQueued.compareAndSet(false, true)) {
       control.execute(
           () -> {
+            // Cleared first, so that a change during the refresh queues another.
             refreshQueued.set(false);
             catalog.refresh();
             shards.onClusterChanged();
@@ -385,6 +388,7 @@ public final class Broker implements ShardHost, AutoCloseable {
 
   @Override
   public void forward(Forwarding deadLetter, Consumer<Forwarding.Result> whenDone) {
+    // A queue always forwards through the same loop, which keeps its dead letters in order.
     Worker worker = workerList.get(deadLetter.from().shard().partition() % workerList.size());
     worker.loop().execute(() -> worker.deadLetters().forward(deadLetter, whenDone));
   }
@@ -476,6 +480,7 @@ public final class Broker implements ShardHost, AutoCloseable {
   /** Tells the others, so that they take over this node's queues at once, and stops. */
   @Override
   public void close() {
+    // The feeds save their offsets through the catalog, which must still be running.
     bridge.close();
     closed = true;
     if (definitions().version() != Definitions.UNKNOWN) {

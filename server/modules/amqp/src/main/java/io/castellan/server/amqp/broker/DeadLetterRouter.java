@@ -60,8 +60,7 @@ final class DeadLetterRouter {
     }
     message =
         death == null
-            // As in RabbitMQ's plug-in, the negated delay keeps it from waiting in another
-            // exchange.
+            // As in RabbitMQ's plug-in, the negated delay keeps it from waiting again.
             ? message
                 .withOwnTtl()
                 .withHeader("x-delay", FieldValue.of(-ExchangeRouter.delayMs(message)))
@@ -73,6 +72,7 @@ final class DeadLetterRouter {
                 broker.clock().wallClockMs());
     List<Queue> queues = broker.router().route(table, message);
     if (death != null) {
+      // As in RabbitMQ, a dead letter returns to a queue only if a consumer has rejected it since.
       Set<String> cycle = Death.cycle(message);
       queues.removeIf(queue -> cycle.contains(queue.name()));
     }
@@ -103,6 +103,7 @@ final class DeadLetterRouter {
         enqueue(together, message, deadLetter.storedIn(), nowMs, all);
       }
     }
+    // No route counts as a refusal, so that at-least-once dead-lettering keeps the message.
     all.done(!queues.isEmpty());
   }
 

@@ -70,6 +70,8 @@ public final class DirectReplies {
     if (requester == null || !requester.vhost.equals(reply.vhost)) {
       return completedFuture(false);
     }
+    // The publisher counts a reply as in flight until this completes. No queue holds replies, so
+    // waiting for room here is their back pressure.
     return CompletableFuture.runAsync(
             () -> reply.message.forEach(requester.receiver), requester.loop)
         .thenCompose(unused -> memory.deliveries.whenRoom())

@@ -222,11 +222,14 @@ public final class Topology {
         access.checkExchange(Right.WRITE, requireNonNull(deadLetters.asString()));
       }
       broker.bridge().checkDeclaration(access, wanted);
+      // Create keeps a queue that another client has declared meanwhile. The second pass checks the
+      // owner and the arguments against whichever won.
       return submit(new Change.Create(wanted))
           .thenCompose(created -> declareQueue(access, wanted, connection));
     } else if (!current.owner().equals(wanted.owner())) {
       throw locked(current);
     } else if (current.isExclusive()) {
+      // Before the steps that can fail, so that the queue still ends with its connection.
       requireNonNull(connection).add(current);
     }
     Arguments.checkEquivalent(current, wanted);
@@ -280,6 +283,8 @@ public final class Topology {
           "cannot delete %s. queue.delete operations with %s flag set are not supported by quorum queues"
               .formatted(queue, ifUnused ? "if-unused" : "if-empty"));
     }
+    // The queue goes first, because only its leader can check the conditions. The definition is
+    // deleted by id, so a retry cannot hit a new queue of the same name.
     return worker
         .queues(queue)
         .delete(queue, ifUnused, ifEmpty)

@@ -184,6 +184,8 @@ final class AmqpChannel {
     future.whenComplete(
         (result, failure) -> {
           EventLoop loop = connection.worker.loop();
+          // On the loop the action runs at once: consume-ok must precede the deliveries that follow
+          // the subscription in the same task.
           if (loop.inEventLoop()) {
             resume(result, failure, action);
           } else {
@@ -241,6 +243,7 @@ final class AmqpChannel {
           connection.name(),
           number,
           error.replyText());
+      // Nothing is sent after channel.close, so the confirms that are due leave first.
       publishing.flushConfirms();
       send(new ChannelMethod.Close(error.code().code(), error.replyText(), classId, methodId));
       closeSent = true;
@@ -267,6 +270,8 @@ final class AmqpChannel {
   private void shutDown() {
     if (open) {
       open = false;
+      // The rollback makes deliveries with uncommitted acks unacked again, so that they are
+      // requeued too. The work ends last, once it counts those requeues and the cancels.
       publishing.rollBack();
       consuming.shutDown();
       connection.state.add(-CHANNEL_BYTES);

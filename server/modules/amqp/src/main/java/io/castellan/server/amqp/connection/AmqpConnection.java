@@ -139,6 +139,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     lastRoomMs = nowMs();
     deadlineMs = nowMs() + broker.config().handshakeTimeoutMs();
     decoder.setFrameMax(broker.config().initialFrameMax());
+    // Until the connection is open, a client cannot make the server buffer a body.
     decoder.setMaxMessageSize(0);
   }
 
@@ -393,6 +394,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
       admitted = false;
       registry.countConnection(handshake.vhost, handshake.user, -1);
     }
+    // The exclusive queues go last, because the channels' remaining commands may still use them.
     CompletableFuture.allOf(
             List.copyOf(channels.values()).stream()
                 .map(channel -> channel.end(finishBacklogs))
@@ -412,6 +414,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     }
     phase = State.CLOSED;
     Optional.ofNullable(ticker).ifPresent(task -> task.cancel(false));
+    // Publishes outlive the socket, and their memory stays counted until they are stored.
     ended.thenRunAsync(
         () -> {
           state.close();

@@ -92,6 +92,7 @@ public final class Login {
           default -> plain(response);
         };
     User user = broker.definitions().user(given.user);
+    // Only EXTERNAL has no password: the TLS handshake has verified its certificate.
     boolean valid =
         user != null && (given.password == null || Passwords.matches(user, given.password));
     if (valid && mayConnectFrom(broker, given.user, from)) {

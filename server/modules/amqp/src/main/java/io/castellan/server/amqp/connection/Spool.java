@@ -73,6 +73,7 @@ final class Spool implements AutoCloseable {
               end += written;
             }
           }
+          // Only now, so that the bytes of a failed append are never read, and are overwritten.
           size = end;
           return end;
         });

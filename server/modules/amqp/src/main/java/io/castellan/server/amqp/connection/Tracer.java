@@ -81,6 +81,7 @@ final class Tracer {
             key,
             BasicProperties.EMPTY.withHeaders(headers.sorted()),
             message.body());
+    // No confirm waits for a trace, so it is counted to slow down the connection that causes it.
     connection.countInFlight(trace.size());
     Confirm confirm = new Confirm(ok -> connection.countInFlight(-trace.size()));
     List<Queue> queues = connection.broker.router().route(table, trace);

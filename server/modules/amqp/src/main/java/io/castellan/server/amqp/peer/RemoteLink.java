@@ -104,6 +104,7 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
     connected
         .pipeline()
         .addLast(new IdleStateHandler(TIMEOUT_SECONDS, PING_SECONDS, 0), decoder, this);
+    // Set before the check below, so that either this method or a concurrent close closes it.
     channel = connected;
     connected.closeFuture().addListener(closed -> close());
     if (isOpen()) {
@@ -206,6 +207,7 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
       try {
         frame.body.accept(out.writeInt(0).writeByte(frame.type).writeLong(frame.id));
       } catch (OutOfMemoryError noDirectMemory) {
+        // The frame stays at the head of the outbox, so no later one overtakes it.
         out.release();
         connected.eventLoop().schedule(this::scheduleFlush, RETRY_MS, TimeUnit.MILLISECONDS);
         break;

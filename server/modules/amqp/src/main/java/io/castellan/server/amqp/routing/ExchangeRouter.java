@@ -23,7 +23,10 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** The routing tables of all exchanges. One thread changes them while others route. */
+/**
+ * The routing tables of all exchanges. The control lane changes them while event loops route
+ * without a lock, so a message may see a part of a change.
+ */
 public final class ExchangeRouter {
   /** An exchange, ready for routing. */
   public static final class Table {
@@ -75,6 +78,7 @@ public final class ExchangeRouter {
           .forEach(table -> table.matcher.remove(binding));
     }
     if (now instanceof Exchange exchange) {
+      // The table is filled before it is published, or a message could find it without its routes.
       Table table = new Table(exchange);
       findAlternate(table);
       definitions.bindingsFrom(exchange.key()).forEach(table.matcher::add);
@@ -136,6 +140,7 @@ public final class ExchangeRouter {
         if (binding.toQueue()) {
           addQueue(queues, vhost, binding.destination());
         } else if (next != null) {
+          // Bindings and alternate exchanges may form a cycle, so each exchange is visited once.
           visited = visited == null ? new HashSet<>(visits) : visited;
           if (visited.add(next)) {
             visits.add(next);

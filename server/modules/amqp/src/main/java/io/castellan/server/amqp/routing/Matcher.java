@@ -128,6 +128,7 @@ interface Matcher {
       double bestScore = -1;
       for (Binding binding : bindings) {
         double uniform = ((mix(hash + binding.destination().hashCode()) >>> 12) + 0.5) / (1L << 52);
+        // StrictMath gives the same result on every node, which Math does not promise.
         double score = Integer.parseInt(binding.routingKey()) / -StrictMath.log(uniform);
         if (score > bestScore) {
           best = binding;

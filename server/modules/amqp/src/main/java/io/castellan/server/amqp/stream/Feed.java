@@ -118,6 +118,7 @@ final class Feed implements AutoCloseable {
     List<Message> round = new ArrayList<>();
     for (long bytes = 0; round.size() < room && bytes < ROUND_BYTES && hasMessage(); ) {
       roomBytes -= waiting.element().body().length;
+      // An empty queue is offered even a message above its limit, which would never fit.
       if (roomBytes < 0 && stats.ready() + round.size() > 0) {
         break;
       }
@@ -133,6 +134,7 @@ final class Feed implements AutoCloseable {
     Confirm all =
         new Confirm(
             ok -> {
+              // Rejected messages go back first, in order, so that the offsets do not pass them.
               for (int i = sent.size() - 1; i >= 0; i--) {
                 if (!stored[i]) {
                   waiting.addFirst(sent.get(i));

@@ -43,6 +43,8 @@ final class TopicAccess {
   }
 
   void onChange(@Nullable Definition old, @Nullable Definition now) {
+    // Runs on the control lane while event loops read. A replaced link is removed last, because a
+    // topic without a creator would pass for Kafka's, and skip its stream's permissions.
     if (now instanceof TopicLink link && link.created()) {
       creators.merge(
           link.topic(), List.of(link), (a, b) -> Stream.concat(a.stream(), b.stream()).toList());

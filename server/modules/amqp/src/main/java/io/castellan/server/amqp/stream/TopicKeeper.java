@@ -90,6 +90,7 @@ final class TopicKeeper {
       request(link, "forget", unlink);
     } else if (heir != null) {
       // That stream did not ask to share a topic, so its messages do not go with another queue.
+      // It inherits before the old link goes, so that a crash in between leaves the topic an owner.
       Change inherit = new Change.Put(heir.asCreatorOf(link.topicId()));
       request(
           link,
@@ -121,6 +122,7 @@ final class TopicKeeper {
                 .thenRunAsync(
                     () -> {
                       sentMs.keySet().removeIf(sent -> sent.queueId == link.queueId());
+                      // A policy that changed meanwhile is not in the config that was sent.
                       if (version == policyVersion) {
                         configured.add(link.queueId());
                       }

@@ -160,6 +160,8 @@ final class TopicReader implements AutoCloseable {
             return message;
           }
         }
+        // Moves past markers, aborted batches and compacted records, which would otherwise be
+        // fetched for ever.
         positions[partition] = Math.max(positions[partition], records.nextOffset());
         fromBatchStart.remove(partition);
       } catch (InvalidRecordException | NativeLibraryException e) {
@@ -279,6 +281,8 @@ final class TopicReader implements AutoCloseable {
     if (closed) {
       return;
     } else if (result == null || result.isEmpty() || !permit.getAsBoolean()) {
+      // The permit is checked again, because the name may have passed to another vhost's topic
+      // while the fetch waited.
       partitions.forEach(partition -> resumeAfter(Leaders.RETRY_MS, partition));
       return;
     }

@@ -138,6 +138,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
             new ControllerListenerConfig(
                 config, local.cluster(), isAlone, security, codecs, transport.eventLoops()));
     loader.subscribe(() -> listenerConfig.onImage(loader.image().cluster()), () -> {});
+    // Each client takes this when it is created, so it is set before Raft starts to connect.
     outgoing = listenerConfig.connecting();
     ControllerServer server =
         role == null ? null : resources.add(new ControllerServer(config, role, codecs));
@@ -151,8 +152,9 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
     if (role != null && server != null) {
       startController(config, role, server);
     }
-    resources.add(
-        this::leaveQuorum); // Before the listeners close, so that a successor can be elected.
+    // Resources close in reverse order. This entry leaves the quorum while the listeners are open,
+    // so that a successor can be elected. The earlier one closes the log if the start fails.
+    resources.add(this::leaveQuorum);
     raft.start(loader);
     lane.execute(() -> lane.schedule(WAIT_WARNING_MS, this::warnWhileWaiting));
   }

@@ -76,6 +76,7 @@ final class DataLossFile {
     } else if (stored != null) {
       return stored.trim().equals(DataLoss.VOTE.name()) ? DataLoss.VOTE : DataLoss.LOG;
     } else if (!hasQuorumState && found.log().end().offset() > found.log().start().offset()) {
+      // The records show that this node has been in the quorum, so it may have voted.
       loss = DataLoss.VOTE;
     }
     if (loss != DataLoss.NONE) {

@@ -69,6 +69,8 @@ final class Delivery {
   private void deliverBatches() {
     Records records = new Records().wrap(log.read(delivered.offset(), RUN_BYTES));
     try {
+      // The read may go beyond the committed offset. Those batches can still be truncated, and the
+      // listener cannot undo one.
       while (records.next() && records.lastOffset() < node.committedOffset()) {
         RaftBatch batch = RaftBatch.decode(records.batch());
         listener.onCommit(batch);

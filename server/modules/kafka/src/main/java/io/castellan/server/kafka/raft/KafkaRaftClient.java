@@ -301,6 +301,8 @@ public final class KafkaRaftClient implements RaftClient {
       onError(e);
       return;
     }
+    // Before the delivery: the listener, and whoever it responds to, reads the high watermark from
+    // the status, and must not find it below the records that were delivered.
     publish(clock.nanoTime() - startNanos);
     // The poll has flushed the log, so a controller neither records nor delivers as committed what
     // its own disk could still lose.

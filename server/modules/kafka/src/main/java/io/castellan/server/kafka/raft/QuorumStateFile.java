@@ -71,6 +71,10 @@ final class QuorumStateFile {
     return Integer.parseInt(text);
   }
 
+  /**
+   * Returns only once the state is durable, so that a restart cannot allow a second vote in an
+   * epoch.
+   */
   void write(ElectionState state, QuorumMembership membership) {
     ReplicaKey voted = state.voted() == null ? ReplicaKey.of(-1) : state.voted();
     String election =

@@ -70,8 +70,8 @@ public interface RaftClient {
   int kraftVersion();
 
   /**
-   * Raises {@code kraft.version}, which turns static voters into dynamic ones. It appends a control
-   * batch, so the change is committed when the listener has reached {@link #endOffset}.
+   * Raises {@code kraft.version}, which turns static voters into dynamic ones (KIP-853). It appends
+   * a control batch, so the change is committed when the listener has reached {@link #endOffset}.
    *
    * @return the reason for a refusal, or null
    */

@@ -90,8 +90,7 @@ final class RaftConnections implements RaftNetwork {
                           && !response.isOk()
                           && !response.leader().hasLeader()) {
                         // A bootstrap name may resolve to several addresses, including this node's
-                        // or
-                        // that of a controller that is cut off.
+                        // or that of a controller that is cut off.
                         connection.tryNextAddress();
                       }
                       callback.accept(response, nowMs.getAsLong());

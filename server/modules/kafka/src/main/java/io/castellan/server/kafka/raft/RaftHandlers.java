@@ -40,8 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves the quorum's APIs: authorizes and checks a request on its event loop, and passes it on in
- * the core's form. {@link ResponseEncoder} does the reverse.
+ * Serves the quorum's APIs (KIP-595): authorizes and checks a request on its event loop, and passes
+ * it on in the core's form. {@link ResponseEncoder} does the reverse.
  */
 final class RaftHandlers {
   private static final Logger LOG = LoggerFactory.getLogger(RaftHandlers.class);

@@ -47,7 +47,10 @@ final class BrokerSession {
   private final ControllerChannel channel;
   private final AppliedOffset applied;
   private final Lane lane;
+
+  /** Lets the controller tell a repeated registration from that of another process with this id. */
   private final Uuid incarnation = UuidGenerator.next();
+
   private final CompletableFuture<Void> mayStop = new CompletableFuture<>();
   private volatile long epoch = -1;
   private volatile long lastResponseMs;
@@ -217,6 +220,8 @@ final class BrokerSession {
     }
     inFlight = true;
     isDue = false;
+    // Counted before the request is built, so that its response never passes for the report of a
+    // directory that has failed since.
     int failures = directories.offline().size();
     if (failures > reportedFailures && unreportedSinceMs < 0) {
       unreportedSinceMs = lane.clock().monotonicMs();

@@ -59,6 +59,10 @@ final class DirectoryReporter {
 
   private final Set<TopicPartition> unchecked = new LinkedHashSet<>();
   private Predicate<TopicPartition> needsNewEpoch = id -> false;
+
+  /**
+   * Whether a request is queued or in flight. With two, a retry could overwrite the newer report.
+   */
   private boolean busy;
 
   DirectoryReporter(

@@ -327,8 +327,8 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     }
     if (cluster.inactiveBrokers().shuttingDown().stream()
         .anyMatch(id -> cluster.broker(id) != null)) {
-      session().heartbeatNow(); // That broker waits until every other has seen its partitions' new
-      // leaders.
+      // That broker waits until every other has seen its partitions' new leaders.
+      session().heartbeatNow();
     }
   }
 

@@ -134,6 +134,8 @@ final class ReplicaPublisher {
     }
     for (PartitionImage now : after == null ? List.<PartitionImage>of() : after.partitions()) {
       PartitionImage old = isSame ? requireNonNull(before).partition(now.partition()) : null;
+      // Every change of leader, ISR or replicas raises the partition epoch, so it also shows those
+      // that were made and undone in skipped images.
       if (isHosted(now) && (old == null || old.partitionEpoch() != now.partitionEpoch())) {
         batch.apply(requireNonNull(after), now, !isHosted(old));
       }

@@ -139,6 +139,8 @@ final class ClusterControl {
         old.logDirs().isEmpty()
             ? samePorts
             : !Collections.disjoint(old.logDirs(), request.logDirs());
+    // A copy of a disk has the same directory ids. So once this controller has heard from the old
+    // process, the ports must match too.
     return !sameDirectories || (session.heard && !samePorts);
   }
 
@@ -179,6 +181,7 @@ final class ClusterControl {
   void heartbeat(BrokerHeartbeat.Request request, Consumer<BrokerHeartbeat.Response> done) {
     RegisterBrokerRecord broker = registration(request.brokerId());
     if (broker == null || broker.brokerEpoch() != request.brokerEpoch()) {
+      // Even the refusal waits, because the record that ended this epoch may yet be lost.
       writer.afterCommit(
           error ->
               done.accept(
@@ -206,6 +209,7 @@ final class ClusterControl {
     } else if (broker.fenced() && caughtUp) {
       log.info("Unfencing a broker broker={} epoch={}", broker.brokerId(), broker.brokerEpoch());
       writer.append(List.of(Registrations.fencing(broker.brokerId(), broker.brokerEpoch(), false)));
+      // After the unfencing, so that no prefix of the log has a leader on a fenced broker.
       replication.electMissingLeaders();
     }
     boolean fenced = writer.latest().cluster().broker(request.brokerId()) == null;
@@ -226,6 +230,7 @@ final class ClusterControl {
     List<Uuid> online =
         broker.logDirs().stream().filter(id -> !request.offlineLogDirs().contains(id)).toList();
     if (online.size() < broker.logDirs().size()) {
+      // No record can say this: in a registration change, an empty list means no change.
       if (online.isEmpty()) {
         return false;
       }

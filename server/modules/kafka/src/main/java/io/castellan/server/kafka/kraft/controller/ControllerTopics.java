@@ -139,6 +139,7 @@ final class ControllerTopics extends ImageTopics {
     MetadataImage image = writer.latest();
     for (Map.Entry<Integer, List<Integer>> partition : partitions.entrySet()) {
       List<Integer> replicas = partition.getValue();
+      // A fenced or stopping broker may get a replica, but starts outside the ISR (KIP-841).
       PartitionState first =
           new PartitionLeaderElection(
                   replicas, id -> Registrations.isActive(image.brokers().get(id)), id -> true, 0)

@@ -82,6 +82,8 @@ final class FeatureControl {
       return;
     }
     if (!image.hasElr()) {
+      // In the batch that enables the feature, so that no committed state has eligible leader
+      // replicas and a minimum that differs between brokers (KIP-966).
       records.addAll(0, prepareForElr(image.with(records, image.offset()), config));
     }
     // The no-op follows a control record for kraft.version, so its commit shows that of both.

@@ -70,6 +70,7 @@ public final class MetadataWriter {
 
   /** Forgets the uncommitted records. Those that the next leader commits are replayed later. */
   void deactivate() {
+    // First, because the callbacks below may append, or learn of the failure from isActive.
     epoch = INACTIVE;
     latest = committed;
     while (!pending.isEmpty()) {

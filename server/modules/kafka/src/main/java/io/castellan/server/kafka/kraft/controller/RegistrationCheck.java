@@ -74,6 +74,8 @@ final class RegistrationCheck {
     if (!supported.containsKey(MetadataVersion.FEATURE_NAME)) {
       return invalid("its features lack " + MetadataVersion.FEATURE_NAME);
     }
+    // Together with FeatureControl, which checks the registrations before it changes a level, this
+    // keeps every finalized level within the range of every registered broker (KIP-584).
     Set<String> features = new TreeSet<>(supported.keySet());
     features.addAll(image.cluster().features().levels().keySet());
     features.remove(Feature.KRAFT_VERSION.featureName());

@@ -61,7 +61,11 @@ final class ReplicationControl implements ActiveController {
   private final PartitionReplicationStats stats;
   private final Clock clock;
 
-  /** The reassignments of the current request. One image for all costs less than one for each. */
+  /**
+   * The reassignments of the current request. One image for all costs less than one for each. They
+   * are based on the latest image, so {@link #whenWritesComplete} must append them in the same
+   * task.
+   */
   private final List<MetadataRecord> reassigning = new ArrayList<>();
 
   ReplicationControl(
@@ -323,6 +327,8 @@ final class ReplicationControl implements ActiveController {
   @Override
   public void controlledShutdown(int broker, Consumer<@Nullable List<TopicPartition>> done) {
     RegisterBrokerRecord registration = writer.latest().brokers().get(broker);
+    // The shutdown is in the log, so that the next controller does not elect this broker or let it
+    // into an ISR either (KIP-841).
     if (registration != null && !registration.inControlledShutdown()) {
       writer.append(
           List.of(

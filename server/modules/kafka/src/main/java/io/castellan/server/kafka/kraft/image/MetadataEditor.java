@@ -74,6 +74,7 @@ public final class MetadataEditor {
   public void replay(MetadataRecord record) {
     switch (MetadataRecordType.of(record)) {
       case TOPIC -> topics.add((TopicRecord) record);
+      // No record deletes the config, and a later topic of that name must not inherit it.
       case REMOVE_TOPIC ->
           configs.put(
               ConfigEntity.topic(topics.remove(((RemoveTopicRecord) record).topicId())),

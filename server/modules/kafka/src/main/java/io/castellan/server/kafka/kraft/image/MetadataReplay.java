@@ -84,6 +84,7 @@ public final class MetadataReplay {
       editor = null;
     } else {
       editor().replay(record);
+      // Data is deleted on this evidence, so a removal that may yet be aborted does not count.
       if (record instanceof RemoveTopicRecord removal && !inTransaction) {
         deletedTopics.add(removal.topicId());
         if (deletedTopics.size() > MAX_DELETED_TOPICS) {

@@ -62,6 +62,7 @@ public final class Registrations {
         broker.features(),
         broker.rack(),
         change.fenced() == 0 ? broker.fenced() : change.fenced() > 0,
+        // Only a new registration ends a controlled shutdown (KIP-841).
         broker.inControlledShutdown() || change.inControlledShutdown() > 0,
         change.logDirs().isEmpty() ? broker.logDirs() : change.logDirs(),
         change.cordonedLogDirs() == null ? broker.cordonedLogDirs() : change.cordonedLogDirs());

@@ -231,6 +231,7 @@ final class TopicEditor {
   }
 
   void publish(ClusterMetadataDelta delta) {
+    // Removals come first: the delta is keyed by name, and a new topic may reuse a removed one's.
     removed.values().forEach(delta::removeTopic);
     drafts.forEach(
         (id, topic) ->
