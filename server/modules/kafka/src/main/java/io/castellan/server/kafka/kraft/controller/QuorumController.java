@@ -210,7 +210,7 @@ public final class QuorumController implements ControllerAccess {
         StalledOperationLogger.CHECK_MS,
         () ->
             stalls.report(
-                replication.stalledOperations(),
+                replication.stalledOperations(settings.nodeId()),
                 writer.latest().cluster().brokers().keySet(),
                 TimeUnit.NANOSECONDS.toMillis(lane.clock().nanoTime())));
   }

@@ -197,7 +197,10 @@ final class ReplicationControl implements ActiveController {
   /**
    * Returns the elections and reassignments that wait for offline replicas. A deletion never does.
    */
-  List<StalledControllerOperation> stalledOperations() {
+  List<StalledControllerOperation> stalledOperations(int nodeId) {
+    // A node that is being stopped does not ask its operator to start it.
+    RegisterBrokerRecord own = writer.latest().brokers().get(nodeId);
+    Set<Integer> stopping = own != null && own.inControlledShutdown() ? Set.of(nodeId) : Set.of();
     Map<StalledControllerOperation.Cause, List<TopicPartition>> found = new HashMap<>();
     for (TopicPartition id :
         partitions(
@@ -205,7 +208,7 @@ final class ReplicationControl implements ActiveController {
                 partition.leader() == PartitionImage.NO_LEADER
                     || partition.assignment().isBeingReassigned())) {
       StalledControllerOperation.Cause cause = requireNonNull(change(id)).waitingFor();
-      if (!cause.brokers().isEmpty()) {
+      if (!stopping.containsAll(cause.brokers())) {
         found.computeIfAbsent(cause, any -> new ArrayList<>()).add(id);
       }
     }

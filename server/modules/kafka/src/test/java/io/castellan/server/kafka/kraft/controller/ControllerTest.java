@@ -303,7 +303,7 @@ class ControllerTest {
             (active, candidates) -> {
               active.fence(3);
               active.fence(2);
-              assertEquals(List.of(), active.replication.stalledOperations());
+              assertEquals(List.of(), active.replication.stalledOperations(1));
               active.fence(1);
               assertEquals(
                   List.of(
@@ -311,9 +311,17 @@ class ControllerTest {
                           StalledControllerOperation.Kind.NO_LEADER,
                           candidates,
                           List.of(new TopicPartition("t", 0)))),
-                  active.replication.stalledOperations());
+                  active.replication.stalledOperations(1));
               active.start(1, true);
-              assertEquals(List.of(), active.replication.stalledOperations());
+              assertEquals(List.of(), active.replication.stalledOperations(1));
             });
+  }
+
+  @Test
+  void aNodeThatStopsDoesNotWaitForItself() {
+    assertEquals(ErrorCode.NONE, controller.create("single", List.of(1), Map.of()));
+    controller.heartbeat(1, true, List.of());
+    assertEquals(List.of(), controller.replication.stalledOperations(1));
+    assertEquals(1, controller.replication.stalledOperations(2).size());
   }
 }
