@@ -169,6 +169,22 @@ class ConsumerScenariosTest {
   }
 
   @OnBothServers
+  void singleActiveConsumerKeepsTheOrderWhenItsChannelCloses(Vhost vhost, QueueType type)
+      throws Exception {
+    Channel channel = vhost.channel();
+    type.declare(channel, "q", Map.of("x-single-active-consumer", true));
+    channel.basicQos(2);
+    Inbox first = Inbox.consume(channel, "q", false, Map.of());
+    Inbox second = Inbox.consume(vhost.channel(), "q", true, Map.of());
+    publish(channel, "q", "1", "2", "3");
+    assertEquals(List.of("1", "2"), first.next(2));
+
+    channel.close();
+
+    assertEquals(List.of("1", "2", "3"), second.next(3));
+  }
+
+  @OnBothServers
   void lowerPriorityConsumerGetsOnlyTheOverflow(Vhost vhost, QueueType type) throws Exception {
     Channel channel = vhost.channel();
     type.declare(channel, "q");

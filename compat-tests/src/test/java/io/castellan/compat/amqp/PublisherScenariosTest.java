@@ -206,6 +206,21 @@ class PublisherScenariosTest {
   }
 
   @OnBothServers
+  void transactionRequeuesInTheOrderOfDelivery(Vhost vhost, QueueType type) throws Exception {
+    Channel channel = vhost.channel();
+    publish(vhost.channel(), type.declare(channel, "q"), "1", "2");
+    channel.txSelect();
+    Inbox inbox = Inbox.consume(channel, "q", false, Map.of());
+    assertEquals(List.of("1", "2"), inbox.next(2));
+
+    channel.basicReject(2, true);
+    channel.basicReject(1, true);
+    channel.txCommit();
+
+    assertEquals(List.of("1", "2"), inbox.next(2));
+  }
+
+  @OnBothServers
   void badPublishesAndModesAreRefused(Vhost vhost) throws Exception {
     String failed = "406 PRECONDITION_FAILED - ";
     assertRefused(vhost, failed + "channel is not transactional", Channel::txCommit);
@@ -225,7 +240,9 @@ class PublisherScenariosTest {
     assertRefused(
         vhost,
         failed + "invalid expiration 'soon': no_integer",
-        c -> c.basicPublish("", "q", properties().expiration("soon").build(), bytes("")));
+        c ->
+            c.basicPublish(
+                "", "q", properties().expiration("soon").userId("other").build(), bytes("")));
     assertRefused(
         vhost,
         failed + "invalid expiration '-1': {value_negative,-1}",

@@ -175,6 +175,7 @@ class QueueScenariosTest {
 
     assertRefused(vhost, FAILED + queue + " in use", c -> c.queueDelete("q", true, false));
     assertRefused(vhost, FAILED + queue + " not empty", c -> c.queueDelete("q", false, true));
+    assertRefused(vhost, FAILED + queue + " not empty", c -> c.queueDelete("q", true, true));
     assertRefused(
         vhost,
         FAILED

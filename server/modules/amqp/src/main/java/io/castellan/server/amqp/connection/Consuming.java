@@ -103,7 +103,7 @@ final class Consuming {
     if (!requeue) {
       throw new AmqpException(ReplyCode.NOT_IMPLEMENTED, "requeue=false");
     }
-    unacked.requeueAll();
+    unacked.requeueAll(Outcome.REQUEUE);
   }
 
   private void setQos(BasicMethod.Qos qos) {
@@ -172,7 +172,7 @@ final class Consuming {
       boolean limited,
       long timeoutMs) {
     if (!channel.isOpen()) {
-      delivery.receipt().settle(Outcome.REQUEUE, null);
+      delivery.receipt().settle(Outcome.ABANDON, null);
       return;
     }
     try {
@@ -182,7 +182,7 @@ final class Consuming {
       // The exception must not reach the session, which is in the middle of a response that has
       // events for other channels too.
       channel.fail(e);
-      delivery.receipt().settle(Outcome.REQUEUE, null);
+      delivery.receipt().settle(Outcome.ABANDON, null);
       return;
     }
     if (delivery.redelivered()) {
@@ -229,7 +229,7 @@ final class Consuming {
         subscription -> {
           consumer.subscription = subscription;
           if (!channel.isOpen()) {
-            subscription.cancel();
+            subscription.cancel(true);
             return;
           }
           consumers.put(tag, consumer);
@@ -295,7 +295,7 @@ final class Consuming {
       channel.work.expect();
       consumer.cancel().thenRun(() -> channel.work.done(true));
     }
-    unacked.requeueAll();
+    unacked.requeueAll(Outcome.ABANDON);
   }
 
   ChannelInfo describe(boolean confirms, int unconfirmed, int uncommitted) {
@@ -354,7 +354,8 @@ final class Consuming {
     CompletableFuture<Void> cancel() {
       remove();
       return CompletableFuture.allOf(
-          subscription().cancel(), connection.worker.topology().awaitAutoDelete(queue));
+          subscription().cancel(!channel.isOpen()),
+          connection.worker.topology().awaitAutoDelete(queue));
     }
 
     @Override

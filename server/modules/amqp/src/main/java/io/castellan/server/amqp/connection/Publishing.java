@@ -79,6 +79,14 @@ final class Publishing {
     ExchangeRouter.Table table = target(restoring ? "" : method.exchange());
     channel.access.checkTopic(Right.WRITE, table.exchange(), method.routingKey());
     BasicProperties properties = BasicProperties.parse(content.properties());
+    Message message =
+        DirectReplies.QUEUE.equals(properties.replyTo())
+            ? Message.of(
+                method.exchange(),
+                method.routingKey(),
+                properties.withReplyTo(consuming.replyName()),
+                content.body())
+            : Message.of(method.exchange(), method.routingKey(), properties, content);
     String userId = properties.userId();
     if (userId != null
         && !userId.equals(channel.access.user())
@@ -90,14 +98,6 @@ final class Publishing {
               + channel.access.user()
               + "'");
     }
-    Message message =
-        DirectReplies.QUEUE.equals(properties.replyTo())
-            ? Message.of(
-                method.exchange(),
-                method.routingKey(),
-                properties.withReplyTo(consuming.replyName()),
-                content.body())
-            : Message.of(method.exchange(), method.routingKey(), properties, content);
     for (String key : message.otherKeys()) {
       channel.access.checkTopic(Right.WRITE, table.exchange(), key);
     }

@@ -8,6 +8,7 @@ import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.TreeMap;
@@ -95,9 +96,9 @@ final class Unacked {
     }
   }
 
-  void requeueAll() {
+  void requeueAll(Outcome outcome) {
     while (!entries.isEmpty()) {
-      send(entries.pollFirstEntry().getValue(), Outcome.REQUEUE, channel.work);
+      send(entries.pollFirstEntry().getValue(), outcome, channel.work);
     }
   }
 
@@ -106,7 +107,15 @@ final class Unacked {
   }
 
   void commit(Confirm confirm) {
-    requireNonNull(transaction).forEach(settled -> send(settled.entry, settled.outcome, confirm));
+    // As in RabbitMQ, each run of equal outcomes is applied in the order of delivery.
+    for (int from = 0, to = 1; from < requireNonNull(transaction).size(); to++) {
+      if (to == transaction.size()
+          || transaction.get(to).outcome != transaction.get(from).outcome) {
+        transaction.subList(from, to).sort(Comparator.comparingLong(settled -> settled.entry.tag));
+        from = to;
+      }
+    }
+    transaction.forEach(settled -> send(settled.entry, settled.outcome, confirm));
     transaction.clear();
   }
 

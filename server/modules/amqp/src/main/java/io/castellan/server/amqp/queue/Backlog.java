@@ -8,9 +8,12 @@ import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * ascending ids are in the order of delivery. A requeued message keeps its id, and in a classic
  * queue therefore its place.
  *
- * <p>Invariant: a ready message is either flagged as ready in the index or listed in {@link
- * #returned}, never both, and {@link #readyCount} counts the two together. Readiness is not in the
- * log: after a replay, every message but the dead letters is ready.
+ * <p>Invariant: a ready message is in one of three places, which {@link #readyCount} counts
+ * together: flagged as ready in the index, in {@link #returned}, or in {@link #requeued}. Readiness
+ * is not in the log: after a replay, every message but the dead letters is ready.
  */
 public final class Backlog {
   private static final int RANK_SHIFT = 55;
@@ -32,12 +35,16 @@ public final class Backlog {
   /** A quorum queue serves this many urgent messages for each normal one. */
   private static final int URGENT_RATIO = 2;
 
-  /** A message that a quorum queue has got back. It leaves after the ids below {@code behind}. */
-  private record Returned(long id, long behind) {}
+  /** A message at the back of a quorum queue, with the ids that the next messages then got. */
+  private record Requeued(long id, long nextNormal, long nextUrgent) {}
 
   private final MessageIndex index = new MessageIndex();
   private final Map<Integer, long[]> nextIds = new HashMap<>();
-  private final LinkedHashMap<Long, Returned> returned = new LinkedHashMap<>();
+
+  /** The messages that a quorum queue serves before all others. */
+  private final Set<Long> returned = new LinkedHashSet<>();
+
+  private final Map<Long, Requeued> requeued = new LinkedHashMap<>();
   private long readyCount;
   private long readyBytes;
   private long deadCount;
@@ -87,6 +94,7 @@ public final class Backlog {
     readyCount = index.count() - deadCount;
     readyBytes = index.bytes() - deadBytes;
     returned.clear();
+    requeued.clear();
     nextIds.clear();
     restartTurns();
   }
@@ -118,7 +126,7 @@ public final class Backlog {
   }
 
   public long heapBytes() {
-    return index.heapBytes() + 100L * returned.size();
+    return index.heapBytes() + 100L * (returned.size() + requeued.size());
   }
 
   public long count() {
@@ -147,34 +155,35 @@ public final class Backlog {
 
   /** Returns a new id. Sequence numbers start at {@code first}, above those of earlier owners. */
   long newId(int priority, long first) {
-    long[] next =
-        nextIds.computeIfAbsent(
-            priority, p -> new long[] {((long) (MAX_PRIORITY - p) << RANK_SHIFT) + first});
+    return nextId(priority, first)[0]++;
+  }
 
-    return next[0]++;
+  private long[] nextId(int priority, long first) {
+    return nextIds.computeIfAbsent(
+        priority, p -> new long[] {((long) (MAX_PRIORITY - p) << RANK_SHIFT) + first});
   }
 
   /** Returns the ready message that leaves next, or null. */
   @Nullable Entry head(boolean sharesWithUrgent) {
     if (readyCount == 0) {
       return null;
+    } else if (!returned.isEmpty()) {
+      return index.get(returned.iterator().next());
     }
     long id = index.nextReady(0);
-    if (!returned.isEmpty()) {
-      Returned first = returned.values().iterator().next();
-      if (id == NONE || id >= first.behind) {
-        return index.get(first.id);
-      }
+    boolean urgent = id != NONE && id < LOWEST_RANK;
+    if (!sharesWithUrgent || (urgent && turn != URGENT_RATIO)) {
+      return index.get(id);
+    }
+    // It is the turn of normal priority, unless the first urgent message is older.
+    long normalId = urgent ? index.nextReady(LOWEST_RANK) : id;
+    Requeued back = requeued.isEmpty() ? null : requeued.values().iterator().next();
+    if (back != null && (normalId == NONE || normalId >= back.nextNormal)) {
+      return index.get(urgent && id < back.nextUrgent ? id : back.id);
     }
     Entry head = requireNonNull(index.get(id));
-    if (sharesWithUrgent && turn == URGENT_RATIO && id < LOWEST_RANK) {
-      long normalId = index.nextReady(LOWEST_RANK);
-      Entry normal = normalId == NONE ? null : index.get(normalId);
-      if (normal != null && normal.location() < head.location()) {
-        return normal;
-      }
-    }
-    return head;
+    Entry normal = urgent && normalId != NONE ? index.get(normalId) : null;
+    return normal != null && normal.location() < head.location() ? normal : head;
   }
 
   /**
@@ -182,7 +191,9 @@ public final class Backlog {
    */
   List<Entry> peek(int count) {
     List<Entry> first = new ArrayList<>();
-    returned.keySet().stream().limit(count).forEach(id -> first.add(requireNonNull(index.get(id))));
+    Stream.concat(returned.stream(), requeued.keySet().stream())
+        .limit(count)
+        .forEach(id -> first.add(requireNonNull(index.get(id))));
     for (long id = index.nextReady(0);
         id != NONE && first.size() < count;
         id = index.nextReady(id + 1)) {
@@ -194,10 +205,10 @@ public final class Backlog {
   /** Makes a message no longer ready, and returns whether it was. */
   boolean take(Entry entry) {
     long id = entry.id();
-    if (index.isReady(id)) {
+    if (index.isReady(id) || (!requeued.isEmpty() && requeued.remove(id) != null)) {
       index.setReady(id, false);
       turn = (turn + 1) % (URGENT_RATIO + 1);
-    } else if (returned.isEmpty() || returned.remove(id) == null) {
+    } else if (returned.isEmpty() || !returned.remove(id)) {
       return false;
     }
     readyCount--;
@@ -212,19 +223,24 @@ public final class Backlog {
   /** Where a requeued message goes. */
   enum Place {
     OWN,
-    FRONT,
-    BACK
+    FRONT
   }
 
   void putBack(Entry entry, Place place) {
     long id = entry.id();
-    long[] next = nextIds.get(0);
+
     if (place == Place.OWN) {
       index.setReady(id, true);
     } else {
-      returned.put(
-          id, new Returned(id, place == Place.FRONT ? 0 : next == null ? Long.MAX_VALUE : next[0]));
+      returned.add(id);
     }
+    readyCount++;
+    readyBytes += entry.bodySize();
+  }
+
+  /** Requeues a quorum queue's message as if it were published now, with normal priority. */
+  void putLast(Entry entry, long first) {
+    requeued.put(entry.id(), new Requeued(entry.id(), nextId(0, first)[0], nextId(1, first)[0]));
     readyCount++;
     readyBytes += entry.bodySize();
   }

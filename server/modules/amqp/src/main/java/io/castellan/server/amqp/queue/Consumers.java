@@ -80,13 +80,18 @@ final class Consumers {
       return;
     }
     QueueConsumer best = active == null || active.cancelled ? null : active;
+    // In a classic queue, a higher priority decides the succession but displaces nobody.
+    boolean byPriority = best == null || settings.type() == QueueType.QUORUM;
     for (QueueConsumer candidate : all.values()) {
-      if (best == null
-          || (settings.type() == QueueType.QUORUM && candidate.priority > best.priority)) {
+      if (best == null || (byPriority && candidate.priority > best.priority)) {
         best = candidate;
       }
     }
-    if (active != null && !active.cancelled && active.unacked > 0 && !active.equals(best)) {
+    // The successor must not get later messages before those of a closed channel are back.
+    if (active != null
+        && (!active.cancelled || active.closing)
+        && active.unacked > 0
+        && !active.equals(best)) {
       successor = best;
       withdraw(active);
     } else {

@@ -1,6 +1,7 @@
 package io.castellan.server.amqp.queue;
 
 import io.castellan.server.amqp.message.Message;
+import io.castellan.server.amqp.wire.Tagged;
 import io.castellan.server.amqp.wire.WireId;
 import java.util.List;
 
@@ -35,8 +36,13 @@ public sealed interface Op {
       boolean needsPermits)
       implements OnQueue {}
 
+  /**
+   * Removes a consumer.
+   *
+   * @param closing whether its channel has closed, so that all it holds is about to be requeued
+   */
   @WireId("Cancel")
-  record Cancel(long queue, long consumer) implements OnQueue {}
+  record Cancel(long queue, long consumer, @Tagged(1) boolean closing) implements OnQueue {}
 
   /** Tells the owner that a consumer's socket has taken this many bytes of deliveries. */
   @WireId("Credit")

@@ -13,5 +13,12 @@ public enum Outcome {
   DISCARD,
   /** Requeued before any client has seen it, so it does not count towards a delivery limit. */
   @WireId("RELEASE")
-  RELEASE
+  RELEASE,
+  /** Requeued because its channel has closed, and not at the client's request. */
+  @WireId("ABANDON")
+  ABANDON;
+
+  public boolean requeues() {
+    return this != ACK && this != DISCARD;
+  }
 }

@@ -27,6 +27,9 @@ public final class QueueConsumer {
 
   boolean cancelled;
 
+  /** Whether it was cancelled because its channel has closed. */
+  boolean closing;
+
   QueueConsumer(QueueState queue, Client client, Op.Consume options, int prefetch) {
     this.queue = queue;
     this.client = client;

@@ -104,6 +104,7 @@ public final class QueueState {
   private boolean closed;
   private boolean waitsForDeadLetters;
   private boolean hasMoreToDrop;
+  private boolean hasRequeued;
   private boolean stalled;
   private boolean forwardsAll;
 
@@ -281,7 +282,13 @@ public final class QueueState {
     } else if (op instanceof Op.Consume consume) {
       status = consume(client, consume);
     } else if (op instanceof Op.Cancel cancel) {
-      change(client, cancel.consumer(), consumer -> consumers.remove(consumer, settings));
+      change(
+          client,
+          cancel.consumer(),
+          consumer -> {
+            consumer.closing = cancel.closing();
+            consumers.remove(consumer, settings);
+          });
       usedMs = nowMs;
     } else if (op instanceof Op.Get) {
       usedMs = nowMs;
@@ -304,9 +311,9 @@ public final class QueueState {
       backlog.restartTurns();
     } else if (op instanceof Op.Delete delete) {
       status =
-          delete.ifUnused() && consumers.size() > 0
-              ? Status.IN_USE
-              : delete.ifEmpty() && backlog.readyCount() > 0 ? Status.NOT_EMPTY : Status.OK;
+          delete.ifEmpty() && backlog.readyCount() > 0
+              ? Status.NOT_EMPTY
+              : delete.ifUnused() && consumers.size() > 0 ? Status.IN_USE : Status.OK;
       if (status == Status.OK) {
         closeAndDelete();
       }
@@ -388,25 +395,29 @@ public final class QueueState {
         || (outcome != Outcome.ACK && (holder == null || !holder.client.equals(client)))) {
       return;
     }
-    held.remove(messageId);
-    if (holder != null && holder.consumer != null) {
-      holder.consumer.unacked--;
-      consumers.offer(holder.consumer);
-    }
+    release(held.remove(messageId));
     switch (outcome) {
       case ACK -> {
         acked++;
         remove(message);
       }
       case DISCARD -> drop(message, Death.REJECTED);
-      case REQUEUE -> requeue(message);
+      case REQUEUE, ABANDON -> requeue(message, outcome);
       case RELEASE -> backlog.putBack(message, Backlog.Place.OWN);
     }
   }
 
-  private void requeue(Entry message) {
+  private void release(@Nullable Holder holder) {
+    if (holder != null && holder.consumer != null) {
+      holder.consumer.unacked--;
+      consumers.offer(holder.consumer);
+    }
+  }
+
+  private void requeue(Entry message, Outcome outcome) {
     if (settings.type() != QueueType.QUORUM) {
       backlog.putBack(message, Backlog.Place.OWN);
+      hasRequeued = true;
       return;
     }
     int returns = message.returns() + 1;
@@ -414,12 +425,11 @@ public final class QueueState {
     owner.returned(id, message.id(), returns);
     if (returns > settings.deliveryLimit()) {
       drop(message, Death.DELIVERY_LIMIT);
+    } else if (outcome == Outcome.REQUEUE && settings.deliveryLimit() == QueueSettings.NONE) {
+      // Without a limit, a message that is always refused would block the front for good.
+      backlog.putLast(message, firstSequence);
     } else {
-      backlog.putBack(
-          message,
-          settings.deliveryLimit() == QueueSettings.NONE
-              ? Backlog.Place.BACK
-              : Backlog.Place.FRONT);
+      backlog.putBack(message, Backlog.Place.FRONT);
     }
   }
 
@@ -440,6 +450,7 @@ public final class QueueState {
       var hold = holds.next();
       if (hold.getValue().client.equals(client)) {
         backlog.putBack(requireNonNull(backlog.get(hold.getKey())), Backlog.Place.OWN);
+        release(hold.getValue());
         holds.remove();
         pause(nowMs);
       }
@@ -469,6 +480,7 @@ public final class QueueState {
       deadLetters.add(new DeadLetter(delayed.remove().id, null));
     }
     hasMoreToDrop = !forwardsAll && dispatch(nowMs);
+    hasRequeued = false;
     deadLettersMovedMs = backlog.deadCount() == 0 ? NEVER : Math.min(deadLettersMovedMs, nowMs);
     while (forwardsAll
         && backlog.readyCount() > 0
@@ -508,8 +520,9 @@ public final class QueueState {
       boolean late =
           head.expiresAtMs() < nowMs || (head.expiresAtMs() == nowMs && head.delivered());
       boolean overflows = settings.overflow() == Overflow.DROP_HEAD && exceedsLimit(0, 0);
-      // A classic queue applies its limit to a requeued message before it asks its consumers.
-      boolean displaced = overflows && head.delivered() && settings.type() == QueueType.CLASSIC;
+      // A classic queue applies its limit after a requeue, before it asks its consumers.
+      boolean displaced =
+          overflows && (hasRequeued || head.delivered()) && settings.type() == QueueType.CLASSIC;
       QueueConsumer consumer = late || displaced ? null : consumers.next();
       boolean expired = head.expiresAtMs() <= nowMs;
       if (consumer != null) {

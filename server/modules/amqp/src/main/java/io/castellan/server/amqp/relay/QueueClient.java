@@ -76,8 +76,12 @@ public interface QueueClient {
     /** Answers {@link Receiver#onPermitWanted}. {@link Receiver#onPermitEnded} follows. */
     void permit(int count);
 
-    /** Completes after the last delivery. It never fails. */
-    CompletableFuture<Void> cancel();
+    /**
+     * Completes after the last delivery. It never fails.
+     *
+     * @param closing whether every delivery is settled right away, as its channel has closed
+     */
+    CompletableFuture<Void> cancel(boolean closing);
   }
 
   /** Adds a message to queues, and makes the confirm wait for them. */

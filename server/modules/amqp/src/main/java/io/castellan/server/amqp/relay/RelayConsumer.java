@@ -158,10 +158,10 @@ final class RelayConsumer implements QueueClient.Subscription {
   }
 
   @Override
-  public CompletableFuture<Void> cancel() {
+  public CompletableFuture<Void> cancel(boolean closing) {
     CompletableFuture<Void> cancelled = new CompletableFuture<>();
     session.request(
-        new Op.Cancel(queue, id),
+        new Op.Cancel(queue, id, closing),
         (reply, none) -> {
           session.consumers.remove(id);
           cancelled.complete(null);

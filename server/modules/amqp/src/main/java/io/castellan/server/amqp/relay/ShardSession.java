@@ -211,7 +211,7 @@ final class ShardSession {
 
   private Op forLeader(Op op) {
     return op instanceof Op.Settle settle
-            && settle.outcome() == Outcome.RELEASE
+            && settle.outcome().requeues()
             && requireNonNull(link).level() < FormatLevel.TAGGED
         ? new Op.Settle(settle.queue(), settle.id(), Outcome.REQUEUE)
         : op;

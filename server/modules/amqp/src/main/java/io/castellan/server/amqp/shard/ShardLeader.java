@@ -16,7 +16,6 @@ import io.castellan.server.amqp.queue.Event.Status;
 import io.castellan.server.amqp.queue.MessageIndex;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import io.castellan.server.amqp.queue.Op;
-import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.queue.QueueConsumer;
 import io.castellan.server.amqp.queue.QueueState;
 import io.castellan.server.amqp.queue.QueueStats;
@@ -273,8 +272,7 @@ final class ShardLeader implements QueueState.Owner {
     Set<Long> requeuedTo = new HashSet<>();
     for (; session.nextOp < request.ops().size(); session.nextOp++) {
       Op op = request.ops().get(session.nextOp);
-      if (op instanceof Op.Settle settle
-          && (settle.outcome() == Outcome.REQUEUE || settle.outcome() == Outcome.RELEASE)) {
+      if (op instanceof Op.Settle settle && settle.outcome().requeues()) {
         requeuedTo.add(settle.queue());
       } else {
         advanceAll(requeuedTo);

@@ -203,7 +203,7 @@ final class StreamClient implements QueueClient {
   }
 
   void close() {
-    consumers.forEach(StreamConsumer::cancel);
+    consumers.forEach(consumer -> consumer.cancel(false));
     peeks.forEach(peek -> peek.reader.close());
     produces.close();
     lookups.close();

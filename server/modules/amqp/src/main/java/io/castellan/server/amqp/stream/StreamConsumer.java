@@ -171,7 +171,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
   /** Called periodically, and when a stream is deleted. Returns whether the consumer has ended. */
   boolean tick() {
     if (!cancelled && worker.broker().definitions().isDeleted(queue.id())) {
-      cancel();
+      cancel(false);
       receiver.onCancelled();
     } else if (!cancelled && reader.isStuck()) {
       receiver.onFailure(new AmqpException(ReplyCode.PRECONDITION_FAILED, TopicReader.TOO_LARGE));
@@ -182,7 +182,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
   }
 
   @Override
-  public CompletableFuture<Void> cancel() {
+  public CompletableFuture<Void> cancel(boolean closing) {
     if (!cancelled) {
       cancelled = true;
       counts.consumers.decrement();

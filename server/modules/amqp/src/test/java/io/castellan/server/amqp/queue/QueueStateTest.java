@@ -90,7 +90,7 @@ class QueueStateTest implements QueueState.Owner, Client {
       queue = queue(type, Map.of());
       consume(1, 2, 0);
       publish(1, 2, 3);
-      apply(new Op.Cancel(1, 1));
+      apply(new Op.Cancel(1, 1, false));
       settle(2, Outcome.REQUEUE);
       settle(1, Outcome.REQUEUE);
       transcript.clear();
@@ -192,6 +192,46 @@ class QueueStateTest implements QueueState.Owner, Client {
     publishOne(1, 0, 0);
     settle(1, Outcome.REQUEUE);
     expect("1 to 1", "1 expired");
+  }
+
+  @Test
+  void withoutADeliveryLimitOnlyARefusedMessageGoesToTheBack() {
+    queue = queue(QueueType.QUORUM, Map.of("x-delivery-limit", FieldValue.of(-1)));
+    consume(1, 2, 0);
+    publishOne(1, 7, Message.NO_TTL);
+    publish(2, 3);
+    apply(new Op.Cancel(1, 1, false));
+    settle(1, Outcome.REQUEUE);
+    settle(2, Outcome.ABANDON);
+    publish(4);
+    transcript.clear();
+    consume(2, 0, 0);
+    expect("2 to 2 again", "3 to 2", "1 to 2 again", "4 to 2");
+  }
+
+  @Test
+  void priorityDecidesOnlyTheSuccessorOfAClassicQueuesActiveConsumer() {
+    queue = queue(QueueType.CLASSIC, Map.of("x-single-active-consumer", FieldValue.of(true)));
+    consume(1, 0, 0);
+    consume(2, 0, 0);
+    consume(3, 0, 5);
+    publish(1);
+    apply(new Op.Cancel(1, 1, false));
+    publish(2);
+    expect("1 to 1", "2 to 3");
+  }
+
+  @Test
+  void successorOfAClosedChannelGetsItsMessagesBeforeLaterOnes() {
+    queue = queue(QueueType.CLASSIC, Map.of("x-single-active-consumer", FieldValue.of(true)));
+    consume(1, 2, 0);
+    consume(2, 0, 0);
+    publish(1, 2, 3);
+    apply(new Op.Cancel(1, 1, true));
+    settle(1, Outcome.ABANDON);
+    expect("1 to 1", "2 to 1");
+    settle(2, Outcome.ABANDON);
+    expect("1 to 2 again", "2 to 2 again", "3 to 2");
   }
 
   @Test
