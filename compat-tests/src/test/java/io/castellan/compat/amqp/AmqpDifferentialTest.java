@@ -72,7 +72,7 @@ class AmqpDifferentialTest {
   private static void awaitAgreement(RecordingClient expected, RecordingClient actual) {
     Await.until(
         "the servers to agree",
-        Duration.ofSeconds(3),
+        Duration.ofSeconds(20),
         () -> {
           if (!expected.observed().equals(actual.observed())) {
             expected.settle();

@@ -40,7 +40,7 @@ record Operation(int channel, Method method, @Nullable BasicProperties propertie
 
   private static String brief(String fields) {
     return fields
-        .replaceAll("(?<=[( ])[\\w-]+=(null|false|0|)(, |(?=\\)))", "")
+        .replaceAll("(?<=[( ])(?!x-)[\\w-]+=(null|false|0|)(, |(?=\\)))", "")
         .replace(", )", ")");
   }
 

@@ -14,6 +14,7 @@ import com.rabbitmq.client.impl.AMQImpl.Tx;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -71,11 +72,18 @@ final class RandomOperations {
   private final Deque<Operation> planned = new ArrayDeque<>();
   private Set<String> existing = Set.of();
   private int published;
+  private int consumers;
 
   /** What a client would know about a channel. A mistake here only causes a refusal. */
   private static final class ChannelState {
     final TreeSet<Long> unacked = new TreeSet<>();
     final Set<Long> uncommitted = new HashSet<>();
+
+    /** The consumer tag of each delivery that is not from a get. */
+    final Map<Long, String> holders = new HashMap<>();
+
+    String consumerTag = "";
+    boolean hasUncommittedPublish;
     boolean consuming;
     boolean transactional;
     boolean confirming;
@@ -130,12 +138,22 @@ final class RandomOperations {
 
   /** Learns from what the last operation brought. */
   void update(RecordingClient client) {
+    if (existing.stream()
+        .anyMatch(name -> !name.equals(SCRATCH) && !client.queues().contains(name))) {
+      // RabbitMQ closes the connection that commits a message for a queue that has deleted itself.
+      for (int channel = 0; channel < channels.size(); channel++) {
+        if (channels.get(channel).hasUncommittedPublish) {
+          endTransaction(channel, false);
+        }
+      }
+    }
     existing = client.queues();
     // A reply is recorded after the deliveries that it interrupted, so a close comes last.
     for (RecordingClient.Event event : client.events()) {
       ChannelState state = channels.get(event.channel());
       Method method = event.command().getMethod();
       if (method instanceof Basic.Deliver delivery) {
+        state.holders.put(delivery.getDeliveryTag(), delivery.getConsumerTag());
         state.unacked.add(delivery.getDeliveryTag());
       } else if (method instanceof Basic.GetOk delivery) {
         state.unacked.add(delivery.getDeliveryTag());
@@ -167,6 +185,11 @@ final class RandomOperations {
             direct ? pick(QUEUES) : pick(KEYS),
             chance(40),
             false);
+    ChannelState state = channels.get(channel);
+    if (type == QueueType.QUORUM && !state.uncommitted.isEmpty()) {
+      endTransaction(channel, true);
+    }
+    state.hasUncommittedPublish = state.transactional;
     String body = "m" + ++published + ".".repeat(random.nextInt(8));
     planned.add(new Operation(channel, publish, message.build(), body));
   }
@@ -181,19 +204,31 @@ final class RandomOperations {
     if (classic ? chance(75) : channel % RecordingClient.CHANNELS_PER_CONNECTION == 0) {
       plan(channel, new Basic.Get(0, queue, chance(15)));
     } else if (state.consuming && (classic || state.unacked.isEmpty())) {
-      plan(channel, new Basic.Cancel("c", false));
+      plan(channel, new Basic.Cancel(state.consumerTag, false));
     } else if (!state.consuming) {
       sometimes(80, () -> plan(channel, new Basic.Qos(0, 1 + random.nextInt(3), false)));
+      // With a tag that is used again, acks for the old consumer raise RabbitMQ's prefetch limit.
+      state.consumerTag = "c" + ++consumers;
+      boolean noAck = chance(10);
+      if (noAck && !classic) {
+        // Against the specification, RabbitMQ's quorum queues apply a prefetch limit without acks
+        // too.
+        plan(channel, new Basic.Qos(0, 0, false));
+      }
       Map<String, Object> priority = Map.of("x-priority", channel);
       plan(
           channel,
           new Basic.Consume(
-              0, queue, "c", false, chance(10), classic && chance(10), false, priority));
+              0, queue, state.consumerTag, false, noAck, classic && chance(10), false, priority));
     }
   }
 
   private void planSettling(int channel) {
     ChannelState state = channels.get(channel);
+    if (type == QueueType.QUORUM && state.hasUncommittedPublish) {
+      // In RabbitMQ's quorum queues, a commit's acks race with its publishes.
+      endTransaction(channel, true);
+    }
     List<Long> tags = new ArrayList<>(state.unacked);
     tags.removeAll(state.uncommitted);
     if (tags.isEmpty() && chance(97)) {
@@ -201,7 +236,10 @@ final class RandomOperations {
     }
     long tag = tags.isEmpty() || chance(2) ? 1_000 : pick(tags);
     int kind = random.nextInt(10);
-    boolean multiple = kind < 7 && chance(35);
+    boolean multiple =
+        kind < 7
+            && chance(35)
+            && (kind < 3 || hasOneHolder(state, state.unacked.headSet(tag, true)));
     if (kind < 3) {
       plan(channel, new Basic.Ack(tag, multiple));
     } else if (kind < 7) {
@@ -228,7 +266,7 @@ final class RandomOperations {
     } else if (choice < 60 && (!state.confirming || chance(20))) {
       plan(channel, new Tx.Select());
       state.transactional = true;
-    } else if (choice < 88) {
+    } else if (choice < 88 && hasOneHolder(state, state.unacked)) {
       plan(channel, new Basic.Recover(true));
       state.unacked.clear();
     } else if (choice < 97) {
@@ -241,6 +279,11 @@ final class RandomOperations {
       }
       plan(channel, new AMQImpl.Connection.Close(200, "", 0, 0));
     }
+  }
+
+  /** RabbitMQ splits a nack or recover by consumer, and applies the parts in no defined order. */
+  private static boolean hasOneHolder(ChannelState state, Set<Long> tags) {
+    return tags.stream().map(state.holders::get).distinct().count() <= 1;
   }
 
   private void commitAll() {
@@ -256,6 +299,7 @@ final class RandomOperations {
     plan(channel, commit ? new Tx.Commit() : new Tx.Rollback());
     state.unacked.removeAll(commit ? state.uncommitted : Set.of());
     state.uncommitted.clear();
+    state.hasUncommittedPublish = false;
   }
 
   private Method definitionChange() {
