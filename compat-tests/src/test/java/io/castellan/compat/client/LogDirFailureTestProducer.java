@@ -16,6 +16,7 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.TopicExistsException;
 
 /**
  * Produces to the topics {@code one} and {@code two} on broker 0, and prints which of them the
@@ -41,9 +42,14 @@ public final class LogDirFailureTestProducer {
   public static void main(String[] args) throws Exception {
     try (Admin admin = Admin.create(Map.of("bootstrap.servers", args[0]))) {
       LogDirFailureTestProducer scenario = new LogDirFailureTestProducer(admin, args[0]);
-      if (admin.listTopics().names().get().isEmpty()) {
-        for (String topic : TOPICS) {
+      for (String topic : TOPICS) {
+        // A restarted Apache broker lists no topics at first.
+        try {
           admin.createTopics(List.of(new NewTopic(topic, 1, (short) 1))).all().get();
+        } catch (ExecutionException e) {
+          if (!(e.getCause() instanceof TopicExistsException)) {
+            throw e;
+          }
         }
       }
       int failed = Integer.parseInt(args[1]);
@@ -51,7 +57,8 @@ public final class LogDirFailureTestProducer {
       // write first, because the broker detects a failed log directory only when it performs I/O on
       // it
       scenario.write();
-      while (scenario.failedLogDirs() != failed
+      while (!admin.listTopics().names().get().containsAll(TOPICS)
+          || scenario.failedLogDirs() != failed
           || scenario.topicsWithLeader().size() != TOPICS.size() - failed) {
         if (System.nanoTime() > deadline) {
           throw new IllegalStateException(

@@ -54,6 +54,7 @@ class AmqpBrowserTest {
             List.of(
                 "listeners.tcp.default = 127.0.0.1:" + AMQP_PORT,
                 "management.tcp.ip = 127.0.0.1",
+                "distribution.listener.port_range.min = " + PortAllocator.free(),
                 "management.tcp.port = " + MANAGEMENT_PORT));
     List<String> properties =
         List.of(

@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,17 +24,22 @@ public final class JavaCommandBuilder {
 
   private JavaCommandBuilder() {}
 
-  /** Returns {@code java <flags> -cp <classPath> <mainClass> <arguments>}. */
+  /**
+   * Returns {@code java <flags> -cp <classPath> <mainClass> <arguments>}. The entries of a {@code
+   * -cp} among the flags come first in the class path.
+   */
   public static List<String> command(
       List<String> flags, String classPath, String mainClass, List<String> arguments) {
+    int own = flags.indexOf("-cp");
+    String entries = own < 0 ? classPath : flags.get(own + 1) + File.pathSeparator + classPath;
     List<String> command = new ArrayList<>();
     command.add(JAVA);
     command.addAll(flags);
     if (flags.containsAll(LIGHTWEIGHT_OPTIONS)) {
-      command.addAll(ClassArchives.flags(classPath, mainClass, arguments));
+      command.addAll(ClassArchives.flags(entries, mainClass, arguments));
     }
     command.add("-cp");
-    command.add(classPath);
+    command.add(entries);
     command.add(mainClass);
     command.addAll(arguments);
     return command;

@@ -98,6 +98,7 @@ class KraftBrokerCompatTest {
             List.of(
                 "listeners.tcp.1 = 127.0.0.1:" + amqpPort,
                 "castellan.default_ip = 127.0.0.1",
+                "distribution.listener.port_range.min = " + PortAllocator.free(),
                 "management.tcp.port = 0"));
     cluster.configure(
         CASTELLAN,

@@ -79,7 +79,7 @@ class LogSegmentBytesParityTest {
                     codecClass.getProtectionDomain().getCodeSource().getLocation().getPath())
             .collect(Collectors.joining(File.pathSeparator));
     List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
-    jvm.add("-Xbootclasspath/a:" + codecs);
+    jvm.addAll(List.of("-cp", codecs));
     return SingleBrokerClusterProcesses.apache(
         ApacheRelease.KAFKA_3_4_1,
         directory,
