@@ -96,8 +96,8 @@ class HelmChartPodsTest {
     ExternalCommand.Result denied =
         login(BROKERS, "alice", "alice-secret").command().with("-C", "-t", "events", "-e").run();
     assertTrue(denied.err().contains("Topic authorization failed"), denied.err());
-    assertTrue(network.onHost("nc", "-z", "castellan-0", "9092").succeeds());
-    assertFalse(network.onHost("nc", "-z", "castellan-0", "2181").succeeds());
+    assertTrue(network.onHost("socat", "-u", "/dev/null", "TCP:castellan-0:9092").succeeds());
+    assertFalse(network.onHost("socat", "-u", "/dev/null", "TCP:castellan-0:2181").succeeds());
 
     set.pod(2).kill();
     outside.produce("b");
