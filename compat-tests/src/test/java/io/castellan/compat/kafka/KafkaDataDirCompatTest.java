@@ -107,7 +107,6 @@ class KafkaDataDirCompatTest {
    * broker must start despite partial writes, and must have every acknowledged record.
    */
   @Test
-  @FullMatrix
   void castellanAndApacheRecoverEachOthersDataDirsAfterUncleanShutdown(@TempDir Path directory) {
     createTopics(SingleBrokerClusterProcesses::apache, directory);
     String written = fillAndKill(SingleBrokerClusterProcesses::apache, directory);

@@ -8,7 +8,6 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
@@ -22,7 +21,6 @@ import java.util.List;
 import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,7 +39,6 @@ class LogDirFailureParityTest {
 
   @Test
   void sameTopicsStayAvailableAsOnApacheKafkaWhenLogDirFails(@TempDir Path root) throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (ApacheCliToolRunner client =
         ApacheCliToolRunner.withTestClients(ApacheRelease.KAFKA_3_9_2)) {
       List<String> expected =
@@ -74,7 +71,6 @@ class LogDirFailureParityTest {
   @ZooKeeperOnly
   void apacheAndCastellanControllersMoveLeadershipAwayFromFailedLogDir(
       boolean castellanIsController, @TempDir Path root) throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     String a = Files.createDirectory(root.resolve("a")).toString();
     String b = Files.createDirectory(root.resolve("b")).toString();
     String dirs = "log.dirs=" + a + "," + b;
