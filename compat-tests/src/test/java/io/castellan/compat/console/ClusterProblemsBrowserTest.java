@@ -106,7 +106,7 @@ class ClusterProblemsBrowserTest {
       openOverview()
           .expect(
               "1 transaction is hanging",
-              "Abort the transaction:",
+              "Then abort the transaction:",
               "kafka-transactions.sh --bootstrap-server "
                   + bootstrapServer
                   + " abort --topic orders --partition 0 --start-offset 0");
@@ -191,7 +191,7 @@ class ClusterProblemsBrowserTest {
                 producer.send(new ProducerRecord<>(TOPIC, "order")).get();
                 return browser.text().contains("Group billing is falling behind");
               })
-          .expect("Its lag has grown by", "Check that the group's consumers are running");
+          .expect("Its lag has grown by", "Start its consumers");
 
       commit(admin, producer.send(new ProducerRecord<>(TOPIC, "order")).get().offset() + 1);
       awaitProblemGone("falling behind");
