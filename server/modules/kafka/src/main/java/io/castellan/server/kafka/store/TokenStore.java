@@ -19,9 +19,10 @@ public interface TokenStore {
   /**
    * Creates or updates a token and notifies all brokers.
    *
+   * @param isNew false for an update, which fails if the token has been removed meanwhile
    * @param done receives {@code NONE} or the error
    */
-  void put(DelegationToken token, Consumer<ErrorCode> done);
+  void put(DelegationToken token, boolean isNew, Consumer<ErrorCode> done);
 
   /**
    * Deletes a token and notifies all brokers.

@@ -115,7 +115,7 @@ public final class DelegationTokenService {
                 maxMs,
                 maxMs)
             .withExpiry(nowMs + settings.expiryTimeMs());
-    store.put(token, error -> done.accept(error, token));
+    store.put(token, true, error -> done.accept(error, token));
   }
 
   /** Renews a token. A negative period means the configured default. */
@@ -152,7 +152,7 @@ public final class DelegationTokenService {
       if (changed == null) {
         store.remove(token.id(), error -> done.accept(error, nowMs));
       } else {
-        store.put(changed, error -> done.accept(error, changed.expiryMs()));
+        store.put(changed, false, error -> done.accept(error, changed.expiryMs()));
       }
     }
   }

@@ -325,7 +325,7 @@ final class BrokerStore implements MetadataStore {
     }
 
     @Override
-    public void put(DelegationToken token, Consumer<ErrorCode> done) {
+    public void put(DelegationToken token, boolean isNew, Consumer<ErrorCode> done) {
       done.accept(ErrorCode.NOT_CONTROLLER);
     }
 

@@ -113,8 +113,8 @@ final class ControllerSecurity implements AclStore, TokenStore {
   }
 
   @Override
-  public void put(DelegationToken token, Consumer<ErrorCode> done) {
-    boolean isNew = !tokens().containsKey(token.id());
+  public void put(DelegationToken token, boolean isNew, Consumer<ErrorCode> done) {
+
     lane.execute(
         writer.isolated(
             done,

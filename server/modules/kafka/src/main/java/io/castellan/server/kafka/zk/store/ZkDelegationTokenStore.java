@@ -235,14 +235,29 @@ public final class ZkDelegationTokenStore implements TokenStore {
   }
 
   @Override
-  public void put(DelegationToken token, Consumer<ErrorCode> done) {
+  public void put(DelegationToken token, boolean isNew, Consumer<ErrorCode> done) {
     String path = DelegationTokenZnode.path(token.id());
     byte[] data = DelegationTokenZnode.encode(token);
+    if (!isNew) {
+      lane.execute(
+          () ->
+              znodes.write(
+                  path,
+                  data,
+                  -1,
+                  written -> {
+                    if (written.error() == KeeperError.NO_NODE) {
+                      done.accept(ErrorCode.DELEGATION_TOKEN_NOT_FOUND);
+                    } else {
+                      onWritten(written.error(), token.id(), () -> cachePut(token), done);
+                    }
+                  }));
+      return;
+    }
     lane.execute(
         () -> {
-          boolean isNew = !tokens.containsKey(token.id());
           Account reserved = state.open(StateKind.ACLS);
-          long growth = isNew ? heapBytes(token) : 0;
+          long growth = heapBytes(token);
           if (!reserved.admitsNew(growth)) {
             done.accept(ErrorCode.POLICY_VIOLATION);
             return;
@@ -258,9 +273,7 @@ public final class ZkDelegationTokenStore implements TokenStore {
                       () -> cachePut(token),
                       outcome -> {
                         reserved.close();
-                        if (isNew
-                            && error == KeeperError.OK
-                            && outcome == ErrorCode.POLICY_VIOLATION) {
+                        if (error == KeeperError.OK && outcome == ErrorCode.POLICY_VIOLATION) {
                           cacheRemove(token.id());
                           znodes.restore(path, null, () -> done.accept(outcome));
                         } else {

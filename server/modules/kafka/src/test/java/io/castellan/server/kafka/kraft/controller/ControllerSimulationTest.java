@@ -220,7 +220,7 @@ class ControllerSimulationTest {
           controller.<ErrorCode>call(
               done -> {
                 if (add) {
-                  controller.security.put(token, done);
+                  controller.security.put(token, true, done);
                 } else {
                   controller.security.remove(token.id(), done);
                 }

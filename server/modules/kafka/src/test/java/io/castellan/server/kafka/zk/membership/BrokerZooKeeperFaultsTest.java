@@ -22,7 +22,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -205,5 +207,24 @@ class BrokerZooKeeperFaultsTest extends BrokerMembershipTestBase {
     ClusterImage image = imageAfterSessionExpiry(broker);
 
     assertEquals("-1", image.config(ConfigEntity.ALL_BROKERS).get("log.retention.ms"));
+  }
+
+  @Test
+  void aLateRenewalDoesNotRestoreARemovedToken() throws Exception {
+    Principal owner = new Principal(Principal.USER, "alice");
+    DelegationToken token = new DelegationToken("id", owner, owner, List.of(), 1, 9, 9);
+    ZkDelegationTokenStore store = joinedBroker("").store().tokens();
+    store.loadAndWatch().get(10, TimeUnit.SECONDS);
+    BlockingQueue<ErrorCode> results = new LinkedBlockingQueue<>();
+    for (boolean isNew : List.of(true, false)) {
+      store.put(token, isNew, results::add);
+      assertEquals(ErrorCode.NONE, results.poll(10, TimeUnit.SECONDS));
+    }
+    delete(DelegationTokenZnode.path("id"));
+
+    store.put(token, false, results::add);
+
+    assertEquals(ErrorCode.DELEGATION_TOKEN_NOT_FOUND, results.poll(10, TimeUnit.SECONDS));
+    assertEquals(KeeperError.NO_NODE, exists(DelegationTokenZnode.path("id")));
   }
 }
