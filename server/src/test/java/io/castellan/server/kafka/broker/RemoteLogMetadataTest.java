@@ -128,7 +128,7 @@ class RemoteLogMetadataTest {
     assertNull(metadata.segments(PARTITION));
     await(() -> String.valueOf(metadata.problem()).contains("offset 1"));
 
-    done(cluster.logCluster().deleteTopic(TOPIC));
+    done(cluster.logCluster().deleteTopic(TOPIC, cluster.logCluster().topicId(TOPIC)));
     await(() -> metadata.segments(PARTITION) != null && metadata.problem() == null);
     assertEquals(List.of(), all(metadata));
   }
@@ -266,7 +266,7 @@ class RemoteLogMetadataTest {
   }
 
   private static void deleteTopic() throws Exception {
-    done(cluster.logCluster().deleteTopic(TOPIC));
+    done(cluster.logCluster().deleteTopic(TOPIC, cluster.logCluster().topicId(TOPIC)));
     await(() -> cluster.logCluster().topicId(TOPIC).isEmpty());
   }
 

@@ -327,7 +327,7 @@ public final class MemoryCluster implements AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Void> deleteTopic(String topic) {
+    public CompletableFuture<Void> deleteTopic(String topic, String topicId) {
       return failedFuture(needsKafka());
     }
 

@@ -124,8 +124,8 @@ public interface LogCluster {
   CompletableFuture<Boolean> createTopic(
       String topic, int partitions, int replicationFactor, Map<String, String> config);
 
-  /** Deletes a topic if it exists. */
-  CompletableFuture<Void> deleteTopic(String topic);
+  /** Deletes a topic if it exists with this {@link #topicId}. */
+  CompletableFuture<Void> deleteTopic(String topic, String topicId);
 
   /** Sets keys of a topic's config, and leaves the others. An empty value removes its key. */
   CompletableFuture<Void> configure(String topic, Map<String, String> config);

@@ -97,7 +97,7 @@ final class TopicKeeper {
           "hand over",
           () -> broker.catalog().submit(inherit).thenCompose(done -> unlink.get()));
     } else if (cluster.deletesTopics()) {
-      request(link, "delete", () -> cluster.deleteTopic(link.topic()));
+      request(link, "delete", () -> cluster.deleteTopic(link.topic(), link.topicId()));
     } else {
       request(link, "keep", () -> unlink.get().thenRun(() -> warnKept(link)));
     }

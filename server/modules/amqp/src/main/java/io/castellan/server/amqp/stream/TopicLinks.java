@@ -212,7 +212,7 @@ final class TopicLinks {
                 // Of two declarations that chose different topics, the first link wins.
                 TopicLink first = definitions.topicLink(queue.id());
                 if (first == null || !first.topic().equals(topic)) {
-                  return cluster.deleteTopic(topic);
+                  return cluster.deleteTopic(topic, own.topicId());
                 }
                 return first.equals(own) ? completedFuture(null) : submit(new Change.Put(own));
               },

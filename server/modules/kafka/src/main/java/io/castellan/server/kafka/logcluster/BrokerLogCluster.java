@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.logcluster;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.auth.SaslClientLogin;
@@ -256,8 +257,10 @@ public final class BrokerLogCluster implements LogCluster {
   }
 
   @Override
-  public CompletableFuture<Void> deleteTopic(String topic) {
-    return admin.delete(topic);
+  public CompletableFuture<Void> deleteTopic(String topic, String topicId) {
+    return topicId.isEmpty()
+        ? CompletableFuture.completedFuture(null)
+        : admin.delete(topic, Uuid.parse(topicId));
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.logcluster;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
 import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
@@ -101,10 +102,10 @@ final class TopicAdmin {
     return result;
   }
 
-  CompletableFuture<Void> delete(String topic) {
+  CompletableFuture<Void> delete(String topic, Uuid id) {
     CompletableFuture<Void> result = new CompletableFuture<>();
     if (brokerConfig.topicCreation().deletable()) {
-      store.topics().requestDeletion(topic, completing(result, "delete", topic));
+      store.topics().requestDeletion(topic, id, completing(result, "delete", topic));
     } else {
       result.completeExceptionally(failure("delete", topic, "delete.topic.enable is false"));
     }

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.store;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import java.util.Collection;
@@ -78,11 +79,11 @@ public interface TopicStore {
       String topic, SortedMap<Integer, List<Integer>> added, Consumer<ErrorCode> done);
 
   /**
-   * Marks a topic for deletion. Idempotent.
+   * Marks a topic for deletion, unless its name now belongs to a topic with another id. Idempotent.
    *
    * @param done receives {@code NONE} or the error of a failed write
    */
-  void requestDeletion(String topic, Consumer<ErrorCode> done);
+  void requestDeletion(String topic, Uuid id, Consumer<ErrorCode> done);
 
   /**
    * Returns whether the topic is being deleted. Such a topic may already be absent from the

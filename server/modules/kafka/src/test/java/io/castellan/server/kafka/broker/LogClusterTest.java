@@ -204,7 +204,7 @@ class LogClusterTest {
     try (Admin admin = cluster.admin()) {
       await(() -> admin.listTopics().names().get().contains(topic));
     }
-    logs(0).deleteTopic(topic).get();
+    logs(0).deleteTopic(topic, logs(1).topicId(topic)).get();
     await(() -> logs(1).partitions(topic).isEmpty());
   }
 

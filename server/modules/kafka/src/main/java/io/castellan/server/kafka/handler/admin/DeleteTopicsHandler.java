@@ -164,6 +164,7 @@ public final class DeleteTopicsHandler
       TopicImage topic, int timeoutMs, Consumer<DeletableTopicResult> done) {
     topicStore.requestDeletion(
         topic.name(),
+        topic.id(),
         error -> {
           if (error != ErrorCode.NONE) {
             done.accept(

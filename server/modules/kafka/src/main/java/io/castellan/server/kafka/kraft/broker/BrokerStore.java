@@ -218,17 +218,16 @@ final class BrokerStore implements MetadataStore {
     }
 
     @Override
-    public void requestDeletion(String topic, Consumer<ErrorCode> done) {
+    public void requestDeletion(String topic, Uuid id, Consumer<ErrorCode> done) {
       send(
           channels.forTopic(topic),
           new DeleteTopics.Request(
-              List.of(new DeleteTopics.Request.DeleteTopicState(topic, Uuid.ZERO)),
+              List.of(new DeleteTopics.Request.DeleteTopicState(null, id)),
               List.of(),
               BrokerChannels.TIMEOUT_MS),
           DeleteTopics.Response.class,
           response -> errorOf(response.responses(), result -> result.errorCode()),
-          error ->
-              done.accept(error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ? ErrorCode.NONE : error));
+          error -> done.accept(error == ErrorCode.UNKNOWN_TOPIC_ID ? ErrorCode.NONE : error));
     }
   }
 

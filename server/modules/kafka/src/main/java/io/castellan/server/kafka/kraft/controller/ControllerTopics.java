@@ -181,10 +181,10 @@ final class ControllerTopics extends ImageTopics {
   }
 
   @Override
-  public void requestDeletion(String topic, Consumer<ErrorCode> done) {
+  public void requestDeletion(String topic, Uuid id, Consumer<ErrorCode> done) {
     lane.execute(
         () -> {
-          TopicImage existing = writer.latest().cluster().topic(topic);
+          TopicImage existing = writer.latest().cluster().topic(id);
           writer.write(
               existing == null ? List.of() : List.of(new RemoveTopicRecord(existing.id())), done);
         });

@@ -338,11 +338,14 @@ public final class ZkTopicStore implements TopicStore {
 
   private static boolean hasSameTopicId(
       String topic, TopicAssignment znode, byte @Nullable [] found) {
+    return znode.topicId() != null && znode.topicId().equals(storedId(topic, found));
+  }
+
+  private static @Nullable Uuid storedId(String topic, byte @Nullable [] data) {
     try {
-      return znode.topicId() != null
-          && znode.topicId().equals(TopicZnode.decode(topic, found).topicId());
+      return TopicZnode.decode(topic, data).topicId();
     } catch (MalformedKafkaZnodeException unparsable) {
-      return false;
+      return null;
     }
   }
 
@@ -374,8 +377,30 @@ public final class ZkTopicStore implements TopicStore {
   }
 
   @Override
-  public void requestDeletion(String topic, Consumer<ErrorCode> done) {
-    lane.execute(() -> markForDeletion(topic, CreateMode.PERSISTENT, done));
+  public void requestDeletion(String topic, Uuid id, Consumer<ErrorCode> done) {
+    lane.execute(() -> znodes.sync(() -> markIfCurrent(topic, id, done)));
+  }
+
+  /** The marker holds only a name, so the check of the id is not atomic with it. */
+  private void markIfCurrent(String topic, Uuid id, Consumer<ErrorCode> done) {
+    znodes.read(
+        TopicZnode.path(topic),
+        false,
+        read -> {
+          if (!read.isOk()) {
+            done.accept(
+                read.error() == KeeperError.NO_NODE
+                    ? ErrorCode.NONE
+                    : ZkToKafkaErrorMapper.toErrorCode(read.error()));
+            return;
+          }
+          Uuid stored = storedId(topic, read.get().data());
+          if (stored == null || id.isZero() || stored.equals(id)) {
+            markForDeletion(topic, CreateMode.PERSISTENT, done);
+          } else {
+            done.accept(ErrorCode.NONE);
+          }
+        });
   }
 
   private void markForDeletion(String topic, CreateMode mode, Consumer<ErrorCode> done) {

@@ -24,6 +24,7 @@ import io.castellan.server.kafka.kraft.image.KraftFeatures;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
 import io.castellan.server.kafka.metadata.PartitionImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
 import io.castellan.server.kafka.raft.RaftClient;
 import io.castellan.server.kafka.raft.core.VoterSet;
@@ -230,5 +231,10 @@ final class ControllerFixture {
         done ->
             features.update(
                 List.of(new FinalizedFeatureUpdate(feature, level, upgradeType)), false, done));
+  }
+
+  Uuid topicId(String name) {
+    TopicImage topic = writer.latest().cluster().topic(name);
+    return topic == null ? Uuid.ZERO : topic.id();
   }
 }

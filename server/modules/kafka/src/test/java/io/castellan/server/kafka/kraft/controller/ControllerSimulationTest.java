@@ -128,7 +128,9 @@ class ControllerSimulationTest {
     PartitionImage partition = controller.partition(name);
     int replica = pick(partition.replicas());
     switch (random.nextInt(16)) {
-      case 0 -> controller.<ErrorCode>call(done -> controller.topics.requestDeletion(name, done));
+      case 0 ->
+          controller.<ErrorCode>call(
+              done -> controller.topics.requestDeletion(name, controller.topicId(name), done));
       case 1 ->
           controller.<ErrorCode>call(
               done ->

@@ -237,7 +237,7 @@ class ControllerTest {
   @Test
   void aWriteThatTheNextLeaderLacksFailsAndIsForgotten() {
     List<ErrorCode> outcomes = new ArrayList<>();
-    controller.topics.requestDeletion("t", outcomes::add);
+    controller.topics.requestDeletion("t", controller.topicId("t"), outcomes::add);
     controller.lane.runOnce();
     assertEquals(List.of(), outcomes);
 
@@ -323,5 +323,16 @@ class ControllerTest {
     controller.heartbeat(1, true, List.of());
     assertEquals(List.of(), controller.replication.stalledOperations(1));
     assertEquals(1, controller.replication.stalledOperations(2).size());
+  }
+
+  @Test
+  void aLateDeletionKeepsANewTopicOfTheSameName() {
+    Uuid old = controller.topicId("t");
+    controller.<ErrorCode>call(done -> controller.topics.requestDeletion("t", old, done));
+    assertEquals(ErrorCode.NONE, controller.create("t", List.of(1), Map.of()));
+
+    controller.<ErrorCode>call(done -> controller.topics.requestDeletion("t", old, done));
+
+    assertNotNull(controller.image().cluster().topic("t"));
   }
 }

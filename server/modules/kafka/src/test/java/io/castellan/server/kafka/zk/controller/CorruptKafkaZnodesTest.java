@@ -87,7 +87,11 @@ final class CorruptKafkaZnodesTest extends BrokerMembershipTestBase {
     assertEquals("{", read("/brokers/topics/t/partitions/1/state"));
 
     CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
-    broker.store().topics().requestDeletion("t", deleted::complete);
+    broker
+        .store()
+        .topics()
+        .requestDeletion(
+            "t", requireNonNull(broker.metadataCache().image().topic("t")).id(), deleted::complete);
     assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
     awaitExistsResult("/brokers/topics/t", KeeperError.NO_NODE);
   }

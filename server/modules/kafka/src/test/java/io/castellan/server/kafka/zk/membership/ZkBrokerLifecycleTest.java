@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
@@ -105,8 +106,18 @@ final class ZkBrokerLifecycleTest extends BrokerMembershipTestBase {
     assertEquals(ErrorCode.NONE, grown.get(10, TimeUnit.SECONDS));
     awaitImage(broker, current -> leads(current, "t", 1));
 
+    CompletableFuture<ErrorCode> late = new CompletableFuture<>();
+    broker.store().topics().requestDeletion("t", new Uuid(7, 7), late::complete);
+    assertEquals(ErrorCode.NONE, late.get(10, TimeUnit.SECONDS));
+    assertEquals(KeeperError.NO_NODE, exists("/admin/delete_topics/t"));
+    assertEquals(KeeperError.OK, exists("/brokers/topics/t"));
+
     CompletableFuture<ErrorCode> deleted = new CompletableFuture<>();
-    broker.store().topics().requestDeletion("t", deleted::complete);
+    broker
+        .store()
+        .topics()
+        .requestDeletion(
+            "t", requireNonNull(broker.metadataCache().image().topic("t")).id(), deleted::complete);
     assertEquals(ErrorCode.NONE, deleted.get(10, TimeUnit.SECONDS));
     awaitImage(broker, current -> current.topic("t") == null);
     awaitExistsResult("/admin/delete_topics/t", KeeperError.NO_NODE);
