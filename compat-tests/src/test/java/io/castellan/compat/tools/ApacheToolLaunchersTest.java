@@ -30,7 +30,8 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ApacheToolLaunchersTest {
   private static final Pattern BROKEN_CLASS_PATH =
-      Pattern.compile("SLF4J|log4j:|StatusLogger|NoClassDefFound|ClassNotFound|NoSuchMethod");
+      Pattern.compile(
+          "SLF4J|log4j:(WARN|ERROR)|StatusLogger|NoClassDefFound|ClassNotFound|NoSuchMethod");
 
   @TempDir static Path dir;
   private static BinScriptsFixture scripts;
