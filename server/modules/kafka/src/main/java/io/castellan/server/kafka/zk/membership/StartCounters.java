@@ -296,6 +296,8 @@ final class StartCounters {
       String[] fields = TextChecksum.verify(text, directory.startsFile()).strip().split(" ", -1);
       if (fields.length >= 3) {
         return new LocalCount(fields[0], Long.parseLong(fields[1]), Long.parseLong(fields[2]));
+      } else if (!text.isEmpty()) {
+        throw StorageException.corrupt(directory.startsFile(), "it has too few fields");
       }
     } catch (StorageException | NumberFormatException e) {
       log.warn("Ignoring a damaged file file={}", directory.startsFile());

@@ -89,6 +89,20 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
   }
 
   @Test
+  void aZeroedStartsFileIsLoggedAndAMissingOneIsNot() throws Exception {
+    try (LogDirectories directories = LogDirectories.open(List.of(dir));
+        var lines = new BrokerLoggingCapture()) {
+      ZkBrokerLifecycle broker = joinedBroker("");
+      broker.onDirectoriesOpened(directories);
+      broker.checkDirectories();
+      assertEquals(0, lines.containing("Ignoring a damaged file").size());
+      Files.write(dir.resolve(".castellan_starts"), new byte[43]);
+      broker.checkDirectories();
+      assertEquals(1, lines.containing("Ignoring a damaged file").size());
+    }
+  }
+
+  @Test
   void aBackupOfZooKeeperFromTheLastRunIsNoticed() throws Exception {
     try (LogDirectories directories = LogDirectories.open(List.of(dir))) {
       ZkBrokerLifecycle broker = joinedBroker("");
