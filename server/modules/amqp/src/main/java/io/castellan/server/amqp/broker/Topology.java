@@ -12,6 +12,7 @@ import io.castellan.server.amqp.broker.Access.Right;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Change;
+import io.castellan.server.amqp.definition.ChangeRules;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Exchange;
@@ -138,11 +139,9 @@ public final class Topology {
           ReplyCode.ACCESS_REFUSED, "deletion of system " + what + " not allowed");
     }
     access.checkExchange(Right.CONFIGURE, name);
-    Definition.Key key = Exchange.key(access.vhost(), name);
-    if (ifUnused && !definitions.bindingsFrom(key).isEmpty()) {
-      throw new AmqpException(ReplyCode.PRECONDITION_FAILED, what + " in use");
-    }
-    return submit(new Change.Delete(key));
+    Change.Delete delete = new Change.Delete(Exchange.key(access.vhost(), name), ifUnused);
+    ChangeRules.check(definitions, delete); // A writer of release 0.3 ignores the condition.
+    return submit(delete);
   }
 
   /** Returns a queue that the connection may use. */
@@ -225,6 +224,12 @@ public final class Topology {
       // Create keeps a queue that another client has declared meanwhile. The second pass checks the
       // owner and the arguments against whichever won.
       return submit(new Change.Create(wanted))
+          .whenComplete(
+              (created, failure) -> {
+                if (failure != null && wanted.isExclusive()) {
+                  adoptLater(wanted, requireNonNull(connection));
+                }
+              })
           .thenCompose(created -> declareQueue(access, wanted, connection));
     } else if (!current.owner().equals(wanted.owner())) {
       throw locked(current);
@@ -245,6 +250,22 @@ public final class Topology {
                     ? submit(new Change.DeleteQueue(current.id()))
                         .thenCompose(deleted -> declareQueue(access, wanted, connection))
                     : failedFuture(failure));
+  }
+
+  /** A declaration that has timed out may still commit, and its queue must end with its owner. */
+  private void adoptLater(Queue wanted, ExclusiveQueues connection) {
+    broker
+        .syncDefinitions()
+        .whenCompleteAsync(
+            (unused, failure) -> {
+              Queue late = definitions.queue(wanted.vhost(), wanted.name());
+              if (failure != null) {
+                adoptLater(wanted, connection);
+              } else if (late != null && late.owner().equals(wanted.owner())) {
+                connection.add(late);
+              }
+            },
+            worker.loop());
   }
 
   /** Returns the type of a new queue in a vhost, whose definition may not have arrived. */

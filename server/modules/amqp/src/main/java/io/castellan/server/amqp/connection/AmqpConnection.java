@@ -395,6 +395,15 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
       registry.countConnection(handshake.vhost, handshake.user, -1);
     }
     // The exclusive queues go last, because the channels' remaining commands may still use them.
+    // Once those have been sent, a shard that is down must not keep the names locked.
+    Runnable unlock =
+        () -> {
+          if (channels.values().stream().noneMatch(AmqpChannel::isOpen)) {
+            exclusives.close();
+          }
+        };
+    var overdue = worker.loop().scheduleWithFixedDelay(unlock, 2, 2, TimeUnit.SECONDS);
+    ended.thenRun(() -> overdue.cancel(false));
     CompletableFuture.allOf(
             List.copyOf(channels.values()).stream()
                 .map(channel -> channel.end(finishBacklogs))

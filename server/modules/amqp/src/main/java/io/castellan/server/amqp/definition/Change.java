@@ -1,6 +1,7 @@
 package io.castellan.server.amqp.definition;
 
 import io.castellan.server.amqp.definition.Definition.Member;
+import io.castellan.server.amqp.wire.Tagged;
 import io.castellan.server.amqp.wire.WireId;
 import java.util.List;
 
@@ -14,13 +15,27 @@ public sealed interface Change {
   @WireId("Put")
   record Put(Definition definition) implements Change {}
 
-  /** Deletes a definition, if it exists, and all that depends on it. */
+  /**
+   * Deletes a definition, if it exists, and all that depends on it. With {@code ifUnused}, an
+   * exchange that has bindings is refused.
+   */
   @WireId("Delete")
-  record Delete(Definition.Key key) implements Change {}
+  record Delete(Definition.Key key, @Tagged(1) boolean ifUnused) implements Change {
+    public Delete(Definition.Key key) {
+      this(key, false);
+    }
+  }
 
-  /** Deletes a queue, but not a later one of the same name. */
+  /**
+   * Deletes a queue, but not a later one of the same name. With {@code ifUnlinked}, one that has
+   * got its topic stays.
+   */
   @WireId("DeleteQueue")
-  record DeleteQueue(long id) implements Change {}
+  record DeleteQueue(long id, @Tagged(1) boolean ifUnlinked) implements Change {
+    public DeleteQueue(long id) {
+      this(id, false);
+    }
+  }
 
   /** Records that a node has started. In a new cluster, it also creates the defaults. */
   @WireId("Join")

@@ -59,10 +59,11 @@ public final class ChangeRules {
       Definition definition = put.definition();
       rules.add(definition, !(definition instanceof Queue || definition instanceof Exchange));
     } else if (change instanceof Change.Delete delete) {
+      check(definitions, delete);
       rules.delete(delete.key());
     } else if (change instanceof Change.DeleteQueue delete) {
       Queue queue = definitions.queue(delete.id());
-      if (queue != null) {
+      if (queue != null && (!delete.ifUnlinked() || definitions.topicLink(queue.id()) == null)) {
         rules.delete(queue.key());
       }
     } else if (change instanceof Change.Join join) {
@@ -72,6 +73,15 @@ public final class ChangeRules {
     }
     definitions.setVersion(definitions.version() + rules.edits.size());
     return rules.edits;
+  }
+
+  /** Refuses a deletion whose condition does not hold. */
+  public static void check(Definitions definitions, Change.Delete delete) {
+    Definition.Key key = delete.key();
+    if (delete.ifUnused() && !definitions.bindingsFrom(key).isEmpty()) {
+      String what = Definition.describe(key.kind(), key.names().get(0), key.names().get(1));
+      throw new AmqpException(ReplyCode.PRECONDITION_FAILED, what + " in use");
+    }
   }
 
   private void add(Definition definition, boolean replace) {

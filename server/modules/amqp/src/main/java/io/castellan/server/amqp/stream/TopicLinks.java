@@ -119,7 +119,7 @@ final class TopicLinks {
                   ? refusal
                   : broker
                       .catalog()
-                      .submit(new Change.DeleteQueue(queue.id()))
+                      .submit(new Change.DeleteQueue(queue.id(), true))
                       .thenCompose(deleted -> refusal);
             })
         .whenCompleteAsync((unused, failure) -> {}, worker.loop());

@@ -92,4 +92,24 @@ class ChangeRulesTest {
   void aPatternMayListThousandsOfNames() {
     assertTrue(NamePattern.matches("other|".repeat(5000) + "orders", "x".repeat(100) + "orders"));
   }
+
+  @Test
+  void theWriterChecksTheConditionsOfADeletion() {
+    Exchange exchange = new Exchange("v", "x", "fanout", true, false, false, FieldTable.EMPTY);
+    create(
+        Vhost.named("v"),
+        queue("q", ShardId.NONE),
+        exchange,
+        new Binding("v", "x", "q", true, "", FieldTable.EMPTY));
+    long id = requireNonNull(definitions.queue("v", "q")).id();
+    create(new Definition.TopicLink(id, "t", "id", true, "u", "", List.of(), false));
+
+    assertEquals(List.of(), ChangeRules.apply(definitions, new Change.DeleteQueue(id, true)));
+    assertEquals(
+        "exchange 'x' in vhost 'v' in use",
+        assertThrows(
+                AmqpException.class,
+                () -> ChangeRules.apply(definitions, new Change.Delete(exchange.key(), true)))
+            .detail());
+  }
 }

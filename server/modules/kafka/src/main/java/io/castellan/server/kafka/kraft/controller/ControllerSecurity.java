@@ -114,7 +114,6 @@ final class ControllerSecurity implements AclStore, TokenStore {
 
   @Override
   public void put(DelegationToken token, boolean isNew, Consumer<ErrorCode> done) {
-
     lane.execute(
         writer.isolated(
             done,
