@@ -239,8 +239,14 @@ public final class TxnLogFileReader implements AutoCloseable {
   }
 
   private String remedy() {
+    if (entryCount == 0) {
+      return ". No transaction in this log precedes the damage. "
+          + Audience.pick(
+              "To accept the loss, move it, later logs and castellan.logged-zxid away",
+              Audience.RESTORE_OR_REJOIN);
+    }
     return ". The last valid transaction before the damage is 0x"
-        + Long.toHexString(Math.max(lastZxid, 0))
+        + Long.toHexString(lastZxid)
         + Audience.pick(
             "; zkTxnLogToolkit.sh -c writes a copy of the log truncated there",
             ". " + Audience.RESTORE_OR_REJOIN);

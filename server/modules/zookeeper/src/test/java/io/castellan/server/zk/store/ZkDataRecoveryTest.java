@@ -222,6 +222,22 @@ class ZkDataRecoveryTest {
   }
 
   @Test
+  void advisesMovingLogAwayIfFirstEntryIsDamaged() throws IOException {
+    snapshot(0);
+    TxnLogFixtures.write(layout, 1, 3);
+    TxnLogFixtures.write(layout, 4, 5);
+    Path file = layout.log(4);
+    byte[] damaged = Files.readAllBytes(file);
+    damaged[TxnLogFormat.HEADER_BYTES + 40] ^= 4;
+    Files.write(file, damaged);
+    String problem = recoveryError();
+    assertTrue(problem.endsWith("move it, later logs and castellan.logged-zxid away"), problem);
+
+    Files.delete(file);
+    assertEquals(3, recover(new RecordingSnapshotAndTxnVisitor()).lastZxid());
+  }
+
+  @Test
   void failsOnZeroedEntryFollowedByValidEntry() throws IOException {
     snapshot(0);
     TxnLogFixtures.write(layout, 1, 3);
