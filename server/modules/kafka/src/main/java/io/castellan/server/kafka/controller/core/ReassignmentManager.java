@@ -52,6 +52,11 @@ final class ReassignmentManager {
    */
   @Nullable ReassignmentError validate(
       TopicPartition topicPartition, @Nullable List<Integer> target) {
+    return validate(topicPartition, target, context.liveBrokers.keySet());
+  }
+
+  private @Nullable ReassignmentError validate(
+      TopicPartition topicPartition, @Nullable List<Integer> target, Set<Integer> brokers) {
     ControllerPartitionState partition = context.find(topicPartition);
     if (partition == null || context.topicsToDelete.contains(topicPartition.topic())) {
       return new ReassignmentError(
@@ -63,8 +68,7 @@ final class ReassignmentManager {
             .filter(Objects::nonNull)
             .map(PartitionState::isr)
             .toList();
-    return ReassignmentRules.validate(
-        latestAssignment(partition), target, isrs, context.liveBrokers.keySet());
+    return ReassignmentRules.validate(latestAssignment(partition), target, isrs, brokers);
   }
 
   /**
@@ -115,7 +119,8 @@ final class ReassignmentManager {
         continue;
       }
       ControllerPartitionState partition = context.find(entry.getKey());
-      if (validate(entry.getKey(), entry.getValue()) != null
+      // The znode cannot return an error, so as in Apache Kafka it waits for brokers that are down.
+      if (validate(entry.getKey(), entry.getValue(), Set.copyOf(entry.getValue())) != null
           || (partition != null
               && latestAssignment(partition).equals(ReplicaAssignment.of(entry.getValue())))) {
         znodeReassignments.remove(entry.getKey());

@@ -564,6 +564,17 @@ final class ControllerIsrAndReassignmentTest {
   }
 
   @Test
+  void reassignmentFromZnodeWaitsForBrokerThatIsDown() {
+    start(brokers(1), List.of(1), state(1, 5, 1));
+    controller.onReassignmentRequest(Map.of(T0, List.of(2)));
+    controller.onTopicWritten("t", 1);
+    controller.onStateWritten(T0, 13);
+    assertEquals(
+        Map.of(T0, new ReplicaAssignment(List.of(2, 1), List.of(2), List.of(1))),
+        controller.reassignments());
+  }
+
+  @Test
   void removesFinishedAndInvalidEntriesFromReassignmentZnode() {
     start(brokers(1, 2), List.of(1), state(1, 5, 1));
     TopicPartition unknown = new TopicPartition("t", 9);
