@@ -639,8 +639,14 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
 
   /** Handles ZooKeeper session and watch events on the lane. */
   private final class SessionEventHandler implements ZkSessionEventListener {
+    private @Nullable ScheduledTaskHandle outageWarning;
+
     @Override
     public void onConnected(ZkSessionCredentials session) {
+      if (outageWarning != null) {
+        outageWarning.cancel();
+        outageWarning = null;
+      }
       if (session.sessionId() != sessionId) {
         sessionFile.write(session);
       }
@@ -650,6 +656,21 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
     @Override
     public void onDisconnected() {
       log.debug("Disconnected from ZooKeeper session=0x{}", Long.toHexString(sessionId));
+      if (outageWarning == null) {
+        outageWarning =
+            lane.schedule(
+                membershipConfig.config().zooKeeper().sessionTimeoutMs(), this::warnOfOutage);
+      }
+    }
+
+    private void warnOfOutage() {
+      if (!closed) {
+        log.warn(
+            Audience.pick(
+                "Cannot reconnect to ZooKeeper, so topics and leaders cannot change. Check that a majority of its servers runs. If they do, read their logs: a server that has lost its data refuses this broker until that is restored servers={}",
+                "Cannot reach the cluster's metadata, so leaders cannot change. Check that a majority of the nodes runs"),
+            membershipConfig.config().zooKeeper().servers());
+      }
     }
 
     @Override

@@ -6,12 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
+import io.castellan.server.logging.LoggerCapture;
 import io.castellan.zk.protocol.KeeperError;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -38,6 +41,25 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
     assertEquals("2", read("/controller_epoch"));
     assertEquals(ErrorCode.NONE, createTopic(broker, "u", new TreeMap<>(Map.of(0, List.of(3)))));
     awaitImage(broker, current -> leads(current, "t", 0) && leads(current, "u", 0));
+  }
+
+  @Test
+  void warnsWhenItCannotReconnectWithinTheSessionTimeout() throws Exception {
+    Map<String, String> keys = properties("");
+    keys.put("zookeeper.session.timeout.ms", "2000");
+    newBroker(BrokerMembershipConfig.of(BrokerConfig.of(keys)), null)
+        .resolveIdentity(OptionalInt.empty())
+        .get(10, TimeUnit.SECONDS);
+    try (LoggerCapture log = new LoggerCapture(ZkBrokerLifecycle.class)) {
+      zookeeper.close();
+      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
+      while (log.lines().isEmpty() && System.nanoTime() < deadline) {
+        Thread.sleep(50);
+      }
+      assertTrue(log.lines().toString().contains("Cannot reconnect to ZooKeeper"));
+    } finally {
+      zookeeper.start();
+    }
   }
 
   @Test
