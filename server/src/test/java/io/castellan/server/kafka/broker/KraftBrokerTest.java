@@ -158,6 +158,28 @@ class KraftBrokerTest {
     assertEquals(-1, seen(BrokerRegistration.Request.class).get(0).previousBrokerEpoch());
   }
 
+  /** An empty log in its place would lead, and truncate the followers. */
+  @Test
+  void theLastInSyncLogIsKeptUntilItsTopicIdIsCorrected() throws Exception {
+    try (KafkaBroker broker = start();
+        Admin admin = admin(broker)) {
+      create(admin, "t").get();
+      assertEquals(0, produce());
+    }
+    Path file = directory.resolve("logs/t-0/partition.metadata");
+    String right = Files.readString(file);
+    String wrong = "version: 0\ntopic_id: RW069D9JSreJgYHRQvA9zQ";
+    Files.writeString(file, wrong);
+    start().close();
+    assertEquals(wrong, Files.readString(file));
+
+    Files.writeString(file, right);
+    try (KafkaBroker broker = start()) {
+      assertTrue(broker.lifecycle().isConnected());
+      assertEquals(1, produce());
+    }
+  }
+
   @Test
   void version0OffsetsAreRefusedInApachesOrder() throws Exception {
     try (KafkaBroker broker = start();
@@ -269,6 +291,17 @@ class KraftBrokerTest {
                     new ClientQuotaEntity(Map.of("user", "u")),
                     List.of(new ClientQuotaAlteration.Op("producer_byte_rate", rate)))))
         .all();
+  }
+
+  /** Writes a record to the topic t, and returns its offset. */
+  private long produce() throws Exception {
+    try (var producer =
+        new KafkaProducer<>(
+            Map.of("bootstrap.servers", brokerAddress),
+            new StringSerializer(),
+            new StringSerializer())) {
+      return producer.send(new ProducerRecord<>("t", "a")).get().offset();
+    }
   }
 
   private static Future<?> create(Admin admin, String topic) {

@@ -24,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -545,14 +546,19 @@ public final class ReplicaManager implements ReplicaStateChangeApplier {
    *
    * @param assignedId returns the topic id of a partition that this broker hosts, and otherwise
    *     null
+   * @param hadLog tests whether an earlier run of this broker was in sync for that topic
    */
-  public void setAsideStrays(Function<TopicPartition, @Nullable Uuid> assignedId) {
+  public void setAsideStrays(
+      Function<TopicPartition, @Nullable Uuid> assignedId, Predicate<TopicPartition> hadLog) {
     for (TopicPartition topicPartition : directories.locations().keySet()) {
       submit(
           topicPartition,
           owner -> {
             if (strays.renameUnlessAssigned(
-                owner, topicPartition, assignedId.apply(topicPartition))) {
+                owner,
+                topicPartition,
+                assignedId.apply(topicPartition),
+                hadLog.test(topicPartition))) {
               corruptLogs.remove(topicPartition);
             }
           });

@@ -123,7 +123,7 @@ public final class StrayLogs {
           .log(
               log,
               Level.ERROR,
-              "Partition is offline because the topic ID in its log differs from the controller's, or is missing. Start the other replicas. If there are none, stop the broker. To keep the records, write the lines \"version: 0\" and \"topic_id: \" with the topicId below to partition.metadata in the directory. If they are a deleted topic's, move the directory away",
+              "Partition is offline because the topic ID in its log differs from the controller's, or is missing. Start the other replicas. If none takes over, stop the broker. To keep the records, write the lines \"version: 0\" and \"topic_id: \" with the topicId below to partition.metadata in the directory. If they are a deleted topic's, move the directory away",
               id,
               "directory={} logTopicId={} topicId={}",
               partition.log().directory(),
@@ -149,8 +149,11 @@ public final class StrayLogs {
    * Renames a log unless it may be that of the assigned topic, and returns whether it did.
    *
    * @param assignedId null if this broker has no replica of the partition
+   * @param hadLog whether this broker has been in sync for the assigned topic. Records under
+   *     another id may then be that topic's, so {@link #makeWay} decides on them
    */
-  boolean renameUnlessAssigned(StorageLane owner, TopicPartition id, @Nullable Uuid assignedId) {
+  boolean renameUnlessAssigned(
+      StorageLane owner, TopicPartition id, @Nullable Uuid assignedId, boolean hadLog) {
     LogDirectories directories = logManager.directories();
     StorageLane.HostedPartition hosted = owner.get(id);
     LogDirectory directory = directories.directoryOf(id);
@@ -161,7 +164,8 @@ public final class StrayLogs {
       if (assignedId != null
           && (hosted == null
               || logManager.checkOrAssignTopicId(hosted, assignedId, false)
-              || hosted.partition().topicId() == null)) {
+              || hosted.partition().topicId() == null
+              || (hadLog && !LostLogGuard.isEmpty(hosted.partition().log())))) {
         return false;
       }
       Path stray = hosted == null ? directory.renameUnopenedToStray(id) : rename(owner, hosted);

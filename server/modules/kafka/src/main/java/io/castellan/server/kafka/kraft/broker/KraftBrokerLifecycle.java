@@ -153,7 +153,10 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
     if (node.image().version().hasDirectories()) {
       loaded.epochGuard().enable();
     }
-    loaded.strays().adoptOnly(role -> node.previousRun().vouchesFor(role, node.image().cluster()));
+    loaded
+        .strays()
+        .adoptOnly(
+            role -> node.previousRun().vouchesFor(role.topicPartition(), node.image().cluster()));
   }
 
   @Override
@@ -225,7 +228,12 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
           reporter.resignWhere(requireNonNull(logs).epochGuard()::needsNewEpoch);
           publisher =
               new ReplicaPublisher(
-                  settings.nodeId(), replicas, requireNonNull(logs), reporter, lane);
+                  settings.nodeId(),
+                  replicas,
+                  requireNonNull(logs),
+                  node.previousRun(),
+                  reporter,
+                  lane);
           session()
               .register(
                   advertised.get(),

@@ -14,7 +14,6 @@ import io.castellan.server.kafka.membership.BackupCheck;
 import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.TopicImage;
-import io.castellan.server.kafka.partition.LeaderAndIsrPartitionState;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.ReplicaManager;
 import io.castellan.server.kafka.store.TopicStore;
@@ -208,13 +207,12 @@ public final class PreviousRun {
   }
 
   /**
-   * Returns whether a log without a topic id is the partition's. A broker that has seen a topic and
-   * has been in sync has replaced the log of any earlier one.
+   * Returns whether a log may be the partition's although its topic id is missing or differs. A
+   * broker that has seen a topic and has been in sync has replaced the log of any earlier one.
    */
-  boolean vouchesFor(LeaderAndIsrPartitionState state, ClusterImage image) {
-    PartitionImage partition =
-        image.partition(state.topicPartition().topic(), state.topicPartition().partition());
-    return partition != null && hadLog(state.topicId(), partition);
+  boolean vouchesFor(TopicPartition id, ClusterImage image) {
+    PartitionImage partition = image.partition(id.topic(), id.partition());
+    return partition != null && hadLog(requireNonNull(image.topic(id.topic())).id(), partition);
   }
 
   private boolean hadLog(Uuid topicId, PartitionImage partition) {

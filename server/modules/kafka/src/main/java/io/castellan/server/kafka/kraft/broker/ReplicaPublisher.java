@@ -32,6 +32,7 @@ final class ReplicaPublisher {
   private final int brokerId;
   private final ReplicaStateChangeApplier replicas;
   private final ReplicaManager logs;
+  private final PreviousRun previousRun;
   private final DirectoryReporter directories;
   private final Lane lane;
 
@@ -48,11 +49,13 @@ final class ReplicaPublisher {
       int brokerId,
       ReplicaStateChangeApplier replicas,
       ReplicaManager logs,
+      PreviousRun previousRun,
       DirectoryReporter directories,
       Lane lane) {
     this.brokerId = brokerId;
     this.replicas = replicas;
     this.logs = logs;
+    this.previousRun = previousRun;
     this.directories = directories;
     this.lane = lane;
   }
@@ -68,7 +71,7 @@ final class ReplicaPublisher {
     if (before == null) {
       // With no earlier image, nothing shows that an unassigned log was deleted rather than
       // forgotten by the controllers. So it is set aside instead of being deleted here.
-      logs.setAsideStrays(id -> assignedId(next, id));
+      logs.setAsideStrays(id -> assignedId(next, id), id -> previousRun.vouchesFor(id, next));
       return applyAll();
     }
     Batch batch = new Batch();
