@@ -73,10 +73,17 @@ record KafkaStore(String node, BrokerService kafka) implements NodeStore {
   public void remove(String other) {}
 
   @Override
-  public void removeOffline(String other) throws CommandRefusedException {
+  public void checkCanRemoveOffline() throws CommandRefusedException {
     throw new CommandRefusedException(
-        "failed", "The quorum of " + node + " is that of its Kafka cluster");
+        "failed",
+        "The quorum of "
+            + node
+            + " is that of its Kafka cluster. Start a majority of its ZooKeeper servers or"
+            + " controllers, and forget the node without --offline");
   }
+
+  @Override
+  public void removeOffline(String other) {}
 
   private CommandRefusedException hasData() {
     return new CommandRefusedException(

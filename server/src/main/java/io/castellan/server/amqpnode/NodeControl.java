@@ -304,6 +304,7 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
 
   /** Lets the remaining nodes form a quorum without one that is lost. */
   void forgetOffline(String node) throws IOException {
+    store.checkCanRemoveOffline();
     requireStopped();
     synchronized (this) {
       requireStopped();

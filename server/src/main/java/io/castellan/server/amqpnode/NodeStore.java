@@ -63,6 +63,9 @@ interface NodeStore extends AutoCloseable {
   /** Removes another node, which has no replicas left. */
   void remove(String node) throws IOException, InterruptedException;
 
+  /** Refuses if the tools cannot change this quorum. */
+  default void checkCanRemoveOffline() throws IOException {}
+
   /** Stops counting on another node for a quorum, without asking any other. */
   void removeOffline(String node) throws IOException;
 

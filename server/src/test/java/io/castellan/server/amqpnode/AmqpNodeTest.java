@@ -281,6 +281,9 @@ class AmqpNodeTest {
     assertTrue(Objects.requireNonNull(kafka.broker()).isConnectedToZooKeeper());
     assertEquals("has_data", a.refusal("join_cluster?node=" + b.name));
     assertEquals("has_data", a.refusal("reset?force=true"));
+    String offline = "forget_cluster_node?offline=true&node=" + b.name;
+    String reason = "" + assertThrows(IOException.class, () -> a.command(offline)).getMessage();
+    assertTrue(reason.contains("that of its Kafka cluster"), reason);
     a.command("start_app");
     assertEquals("kept", a.peek("classic"));
     assertEquals("a", a.cluster("running_nodes"));
