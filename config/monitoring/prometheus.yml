@@ -8,6 +8,7 @@ rule_files:
 scrape_configs:
   # Use one job per cluster, because the dashboard and the alert rules aggregate by job.
   - job_name: castellan
+    # If Kafka needs a login, add basic_auth for a user with Describe on the cluster.
     static_configs:
       # The console's listener exports every server of its process. List every node, including
       # KRaft controllers. Without the console, list each node's -Dcastellan.metrics.port,
