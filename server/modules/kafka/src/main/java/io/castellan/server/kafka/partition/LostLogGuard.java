@@ -191,7 +191,17 @@ final class LostLogGuard {
       partition.topicIdState().awaitPersisted();
       partition.log().truncateFullyAndStartAt(offset, partition.lane().clock().wallClockMs());
     }
-    release(state.topicPartition());
+    TopicPartition name = state.topicPartition();
+    if (state.followsAnother(brokerId)
+        && state.isr().contains(brokerId)
+        && !state.isNew()
+        && directories.isLost(name)) {
+      // An ISR whose members may all have lost records stays whole. If its leader cannot serve
+      // either, this replica is elected next.
+      partition.dataLossHandler().afterNextFetch(() -> release(name));
+    } else {
+      release(name);
+    }
   }
 
   /** Steers a new single replica away from the directories in which it would be refused. */
