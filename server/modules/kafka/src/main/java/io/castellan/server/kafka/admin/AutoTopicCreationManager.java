@@ -94,6 +94,11 @@ public final class AutoTopicCreationManager {
     return ErrorCode.LEADER_NOT_AVAILABLE;
   }
 
+  /** Returns whether a creation is in flight. In KRaft mode that includes this broker's logs. */
+  public boolean isCreating(String topic) {
+    return inFlight.contains(topic);
+  }
+
   private void onCreated(String topic, ErrorCode error) {
     if (error == ErrorCode.POLICY_VIOLATION) {
       if (refused.size() >= MAX_TOPICS) {

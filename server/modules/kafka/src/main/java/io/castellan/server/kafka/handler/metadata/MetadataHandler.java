@@ -165,7 +165,14 @@ public final class MetadataHandler implements KafkaApiHandler<Metadata.Request, 
         return errorByName(name, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
       }
       TopicImage existing = current.topic(name);
-      return existing == null ? missingTopic(name) : existingTopic(existing);
+      if (existing == null) {
+        return missingTopic(name);
+      }
+      // In KRaft mode the image names a leader before its log exists. A producer without retries
+      // would lose its first record, whereas every client repeats a Metadata request.
+      return request.allowAutoTopicCreation() && autoCreation.isCreating(name)
+          ? errorByName(name, ErrorCode.LEADER_NOT_AVAILABLE)
+          : existingTopic(existing);
     }
 
     private Topic errorById(Uuid id, ErrorCode error) {
