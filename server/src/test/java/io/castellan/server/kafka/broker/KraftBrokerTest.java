@@ -22,6 +22,7 @@ import io.castellan.kafka.protocol.message.SaslHandshake;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.firststart.FirstStart;
 import io.castellan.server.kafka.kraft.KraftNode;
@@ -36,8 +37,10 @@ import java.io.IOException;
 import java.lang.reflect.Proxy;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +51,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
+import java.util.zip.CRC32C;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -178,6 +182,29 @@ class KraftBrokerTest {
       assertTrue(broker.lifecycle().isConnected());
       assertEquals(1, produce());
     }
+  }
+
+  /** That exits with 2, so that systemd does not retry. */
+  @Test
+  void anUnknownMetadataRecordIsAConfigError() throws Exception {
+    start().close();
+    Path segment = directory.resolve("logs/__cluster_metadata-0/" + "0".repeat(20) + ".log");
+    ByteBuffer log = ByteBuffer.wrap(Files.readAllBytes(segment));
+    int last = 0;
+    for (int next = 0; next < log.limit(); next += 12 + log.getInt(next + 8)) {
+      last = next;
+    }
+    ByteBuffer batch = ByteBuffer.allocate(71);
+    batch.putLong(log.getLong(last) + log.getInt(last + 23) + 1).putInt(59);
+    batch.putInt(log.getInt(last + 12)).put((byte) 2);
+    // No producer, and one record of type 99.
+    batch.position(43).putLong(-1).putShort((short) -1).putInt(-1).putInt(1);
+    batch.put(new byte[] {18, 0, 0, 0, 1, 6, 1, 99, 0, 0});
+    CRC32C crc = new CRC32C();
+    crc.update(batch.array(), 21, 50);
+    Files.write(segment, batch.putInt(17, (int) crc.getValue()).array(), StandardOpenOption.APPEND);
+
+    assertTrue(assertThrows(ConfigException.class, this::start).toString().contains("99"));
   }
 
   @Test

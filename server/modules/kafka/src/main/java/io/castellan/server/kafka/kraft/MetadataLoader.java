@@ -2,6 +2,7 @@ package io.castellan.server.kafka.kraft;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.heap.StateBudget.Account;
 import io.castellan.server.heap.StateBudget.Scope;
@@ -57,7 +58,7 @@ final class MetadataLoader implements RaftListener {
   /**
    * Replays all that a node's files hold, committed or not, without changing them.
    *
-   * @throws BrokerClusterJoinException if this release does not understand it
+   * @throws ConfigException if this release does not understand it
    */
   static Local check(KraftSettings settings) {
     MetadataReplay local = new MetadataReplay(settings.clusterId());
@@ -79,7 +80,7 @@ final class MetadataLoader implements RaftListener {
               });
       return new Local(requireSupported(local.image()), files);
     } catch (IllegalStateException e) {
-      throw new BrokerClusterJoinException(
+      throw new ConfigException(
           settings.metadataDir().resolve(SnapshotFile.DIRECTORY) + ": " + e.getMessage());
     }
   }
