@@ -546,11 +546,7 @@ public final class PartitionLogRecovery {
         !checkpoints.hadCleanShutdown && salvage.firstLostOffset() >= checkpoints.recoveryPoint;
     if (salvage.isDamaged() && !(unflushed && salvage.isTorn(checkpoints.hostCrashed))) {
       // The marker comes first, because the new segment looks intact.
-      ReplicaDataLossMarkerFile.write(
-          directory,
-          Math.min(
-              salvage.firstLostOffset(),
-              ReplicaDataLossMarkerFile.read(directory).orElse(Long.MAX_VALUE)));
+      ReplicaDataLossMarkerFile.lowerTo(directory, salvage.firstLostOffset());
       RecoveryMark.delete(directory);
       salvage
           .rewrite(

@@ -59,6 +59,11 @@ public final class ReplicaDataLossMarkerFile {
     }
   }
 
+  /** Records a loss, unless the file has an earlier one. */
+  static void lowerTo(Path directory, long fromOffset) {
+    write(directory, Math.min(fromOffset, read(directory).orElse(Long.MAX_VALUE)));
+  }
+
   public static void delete(Path directory) {
     DurableFileOps.delete(directory.resolve(NAME));
   }

@@ -132,6 +132,7 @@ final class TempSegmentFileCleaner {
 
   private static List<Path> deleteOrphansAndListLogFiles(Path directory, List<Path> files) {
     List<Path> logs = new ArrayList<>();
+    List<Path> orphans = new ArrayList<>();
     for (Path file : files) {
       String name = file.getFileName().toString();
       Long offset = SegmentFiles.offsetOf(name);
@@ -142,9 +143,24 @@ final class TempSegmentFileCleaner {
         logs.add(file);
       } else if (isSegmentFile(name)
           && !Files.exists(SegmentFiles.path(directory, offset, SegmentFiles.LOG))) {
-        LOG.warn("Deleting an orphaned index file that has no log file file={}", file);
-        SegmentFiles.delete(file);
+        orphans.add(file);
       }
+    }
+    for (Path orphan : orphans) {
+      // Retention and truncation remove segments only at the ends of a log.
+      if (!logs.isEmpty()
+          && orphan.compareTo(logs.get(0)) > 0
+          && orphan.compareTo(logs.get(logs.size() - 1)) < 0) {
+        LOG.warn(
+            "Segment was deleted, and its records are lost unless another replica is in sync index={}",
+            orphan);
+        ReplicaDataLossMarkerFile.lowerTo(
+            directory,
+            Objects.requireNonNull(SegmentFiles.offsetOf(orphan.getFileName().toString())));
+      } else {
+        LOG.warn("Deleting an orphaned index file that has no log file file={}", orphan);
+      }
+      SegmentFiles.delete(orphan);
     }
     return logs;
   }
