@@ -18,10 +18,6 @@ record Roster(int nextId, Map<String, Integer> ids) {
   /** A server's id must fit the top byte of a ZooKeeper session id, where 255 is reserved. */
   private static final int SERVER_IDS = 254;
 
-  static Roster of(String founder) {
-    return new Roster(FIRST_ID + 1, Map.of(founder, FIRST_ID));
-  }
-
   static Roster parse(String text) {
     Map<String, Integer> ids = new HashMap<>();
     text.lines()

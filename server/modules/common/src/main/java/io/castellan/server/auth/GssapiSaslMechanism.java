@@ -77,11 +77,6 @@ public final class GssapiSaslMechanism implements SaslServerMechanism {
     return NAME;
   }
 
-  /** Returns the server's Kerberos principal. */
-  public KerberosName principal() {
-    return principal;
-  }
-
   @Override
   public SaslServerExchange newExchange() throws SaslException {
     AtomicReference<String> client = new AtomicReference<>("");

@@ -8,6 +8,7 @@ import java.util.function.UnaryOperator;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
+import javax.security.auth.kerberos.KerberosPrincipal;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -150,5 +151,14 @@ public final class KerberosShortNamer {
       }
     }
     return null;
+  }
+
+  /** Returns the default realm of krb5.conf, which the JDK gives a principal that has none. */
+  public static String localRealm() {
+    try {
+      return new KerberosPrincipal("any").getRealm();
+    } catch (IllegalArgumentException noRealm) {
+      return "";
+    }
   }
 }

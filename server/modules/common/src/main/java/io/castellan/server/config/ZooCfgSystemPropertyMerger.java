@@ -36,10 +36,6 @@ final class ZooCfgSystemPropertyMerger {
   private final List<String> unknown = new ArrayList<>();
   private final ConfigFileDiagnostics diagnostics;
 
-  ZooCfgSystemPropertyMerger(Map<String, String> entries, Map<String, String> systemProperties) {
-    this(entries, systemProperties, ConfigFileDiagnostics.NONE);
-  }
-
   ZooCfgSystemPropertyMerger(
       Map<String, String> entries,
       Map<String, String> systemProperties,

@@ -23,7 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.UnaryOperator;
-import javax.security.auth.kerberos.KerberosPrincipal;
 import javax.security.sasl.SaslException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -143,7 +142,7 @@ public final class ZkSaslAuthenticator {
   private static UnaryOperator<String> nameMapper(ZooSasl sasl) {
     KerberosShortNamer rules;
     try {
-      rules = KerberosShortNamer.parse(sasl.authToLocal(), defaultRealm());
+      rules = KerberosShortNamer.parse(sasl.authToLocal(), KerberosShortNamer.localRealm());
     } catch (IllegalArgumentException e) {
       throw new ConfigException(
           "Invalid rule in zookeeper.security.auth_to_local: " + e.getMessage());
@@ -166,18 +165,6 @@ public final class ZkSaslAuthenticator {
             sasl.removeHost() ? "" : principal.host(),
             sasl.removeRealm() ? "" : principal.realm())
         .toString();
-  }
-
-  /**
-   * Returns the default realm from krb5.conf, which the JDK appends to a principal that has no
-   * realm.
-   */
-  private static String defaultRealm() {
-    try {
-      return new KerberosPrincipal("any").getRealm();
-    } catch (IllegalArgumentException noRealm) {
-      return "";
-    }
   }
 
   /**

@@ -102,11 +102,6 @@ public final class NodeEnvironment {
     return get("ERLANG_COOKIE").map(Setting::value).orElseGet(() -> ErlangArguments.cookie(this));
   }
 
-  /** Returns the value of {@code RABBITMQ_} + name, or null if it is unset or empty. */
-  public @Nullable String variable(String name) {
-    return get(name).map(Setting::value).orElse(null);
-  }
-
   /**
    * Returns the bytes of a size as rabbitmq.conf writes it, such as {@code 50MB}.
    *

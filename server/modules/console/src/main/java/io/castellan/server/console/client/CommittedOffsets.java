@@ -42,21 +42,8 @@ public final class CommittedOffsets {
       int coordinatorId, List<String> groupIds, CompletableFuture<List<GroupResult>> results) {}
 
   /**
-   * Fetches the committed offsets of the given groups, by group id. Groups whose offsets cannot be
-   * fetched are omitted.
-   *
-   * @param onFailure receives each distinct error message once
-   */
-  public static Map<String, Map<PartitionId, Position>> fetch(
-      KafkaClusterClient kafka, Collection<ListGroupsEntry> groups, Consumer<String> onFailure) {
-    Map<String, Map<PartitionId, Position>> offsets = new HashMap<>();
-    forEach(kafka, groups, offsets::put, onFailure);
-    return offsets;
-  }
-
-  /**
-   * Fetches committed offsets like {@link #fetch}, but passes them to a callback. Only one response
-   * per coordinator is held in memory at a time.
+   * Passes each group's committed offsets to a callback, and each distinct error message once to
+   * {@code onFailure}. Only one response per coordinator is held in memory at a time.
    */
   public static void forEach(
       KafkaClusterClient kafka,

@@ -29,17 +29,6 @@ public final class DescribePermissionChecker {
 
   private DescribePermissionChecker() {}
 
-  /** Returns those of the topics on which the user has Describe permission. */
-  public static Set<String> describableTopics(KafkaClusterClient kafka, Collection<String> topics) {
-    if (topics.isEmpty()) {
-      return Set.of();
-    }
-    return kafka.metadata(Set.copyOf(topics)).topics().stream()
-        .filter(topic -> AUTHORIZED.contains(ErrorCode.forCode(topic.errorCode())))
-        .map(topic -> String.valueOf(topic.name()))
-        .collect(Collectors.toSet());
-  }
-
   /** Returns those of the groups on which the user has Describe permission. */
   public static Set<String> describableGroups(KafkaClusterClient kafka, Collection<String> groups) {
     if (groups.isEmpty()) {

@@ -3,7 +3,6 @@ package io.castellan.server.console.web;
 import io.castellan.server.config.ConsoleConfig;
 import io.castellan.server.console.client.ClusterAuthorizedOperations;
 import io.castellan.server.console.client.ClusterConnectionConfig;
-import io.castellan.server.console.client.EnsembleStatus;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.ManagementClient;
 import io.castellan.server.console.client.ZooKeeperClient;
@@ -207,18 +206,6 @@ public final class UserSession {
           "Access to ZooKeeper needs Alter permission on the Kafka cluster, because znodes hold"
               + " Kafka's ACLs and credentials.");
     }
-  }
-
-  /**
-   * Returns the members of the ZooKeeper ensemble and their roles. If the console shows Kafka, the
-   * user needs Describe permission on the cluster.
-   */
-  public EnsembleStatus ensembleStatus(ClusterConnectionConfig cluster) {
-    ZooKeeperSession session = zooKeeperSession(cluster);
-    if (hasKafka() && !clusterPermissions().describe()) {
-      throw ConsoleException.forbidden("This needs Describe permission on the cluster.");
-    }
-    return EnsembleStatus.fetch(session);
   }
 
   private ZooKeeperSession zooKeeperSession(ClusterConnectionConfig cluster) {

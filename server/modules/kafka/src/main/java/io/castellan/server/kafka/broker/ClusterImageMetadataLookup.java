@@ -20,10 +20,6 @@ final class ClusterImageMetadataLookup implements ClusterMetadataLookup {
   private final @Nullable String rack;
   private final boolean rackAwareFetch;
 
-  ClusterImageMetadataLookup(Supplier<ClusterImage> image) {
-    this(image, null, false);
-  }
-
   /**
    * Creates a lookup.
    *

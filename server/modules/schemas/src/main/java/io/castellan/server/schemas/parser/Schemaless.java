@@ -33,9 +33,4 @@ public final class Schemaless {
           .map(value -> new Guess("Protobuf", value));
     }
   }
-
-  /** Reads a Protobuf message that has no framing. */
-  public static Optional<JsonNode> protobuf(ByteBuffer bytes) {
-    return RawMessage.decode(bytes);
-  }
 }

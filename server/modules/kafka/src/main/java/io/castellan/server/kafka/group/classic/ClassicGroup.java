@@ -460,11 +460,6 @@ public final class ClassicGroup implements Group {
     return group.state;
   }
 
-  /** Returns the time at which the group entered its current state. */
-  public long stateSinceMs() {
-    return group.stateSinceMs;
-  }
-
   @Override
   public String protocolType() {
     return group.protocolType;

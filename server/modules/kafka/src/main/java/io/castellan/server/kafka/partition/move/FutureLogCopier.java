@@ -161,7 +161,7 @@ public final class FutureLogCopier {
     return true;
   }
 
-  private static PartitionLog future(LogDirMove move) {
+  static PartitionLog future(LogDirMove move) {
     PartitionLog future = move.future();
     if (future == null) {
       throw new IllegalStateException(

@@ -249,7 +249,7 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
       move.copyLane().execute(() -> runStep(move, () -> copyNextChunk(move)));
       return;
     }
-    PartitionLog future = future(move);
+    PartitionLog future = FutureLogCopier.future(move);
     future.flush();
     Uuid topicId = move.partition().topicId();
     if (topicId != null) {
@@ -309,15 +309,6 @@ public final class ReplicaAlterLogDirsManager implements ReplicaManager.Listener
   private void resumeCopying(LogDirMove move) {
     move.transferTo(move.copyLane());
     move.copyLane().execute(() -> runStep(move, () -> copyNextChunk(move)));
-  }
-
-  private static PartitionLog future(LogDirMove move) {
-    PartitionLog future = move.future();
-    if (future == null) {
-      throw new IllegalStateException(
-          "The future log of " + move.topicPartition() + " is not open");
-    }
-    return future;
   }
 
   /**

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.security.runtime;
 
 import io.castellan.server.auth.JaasSection;
+import io.castellan.server.auth.KerberosShortNamer;
 import io.castellan.server.auth.ScramHash;
 import io.castellan.server.auth.SslPrincipalMapper;
 import io.castellan.server.auth.oauth.OAuthBearerClientLogin;
@@ -53,7 +54,7 @@ public final class ListenerAuthCheck {
       if (mechanism.equals(GSSAPI)) {
         var unused =
             ListenerSecurityFactory.kerberosNameMapper(
-                sasl.kerberosNames(), ListenerSecurityFactory.defaultRealm());
+                sasl.kerberosNames(), KerberosShortNamer.localRealm());
       } else if (mechanism.equals(OAUTHBEARER)) {
         checkValidator(sasl, section);
       }

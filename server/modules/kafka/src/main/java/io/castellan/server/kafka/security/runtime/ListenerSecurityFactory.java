@@ -39,7 +39,6 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
-import javax.security.auth.kerberos.KerberosPrincipal;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -212,7 +211,7 @@ public final class ListenerSecurityFactory {
       case GSSAPI ->
           GssapiSaslMechanism.login(
               loadJaasSection(listener, mechanism, sasl),
-              kerberosNameMapper(sasl.kerberosNames(), defaultRealm()));
+              kerberosNameMapper(sasl.kerberosNames(), KerberosShortNamer.localRealm()));
       case UnsecuredOAuthBearerMechanism.NAME ->
           createOAuthBearer(
               listener, sasl.jwtValidation(), loadJaasSection(listener, mechanism, sasl));
@@ -348,13 +347,5 @@ public final class ListenerSecurityFactory {
       }
       return name;
     };
-  }
-
-  static String defaultRealm() {
-    try {
-      return new KerberosPrincipal("any").getRealm();
-    } catch (IllegalArgumentException noRealm) {
-      return "";
-    }
   }
 }

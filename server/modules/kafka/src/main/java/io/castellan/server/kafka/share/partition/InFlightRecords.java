@@ -3,7 +3,6 @@ package io.castellan.server.kafka.share.partition;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The in-flight records of a share partition, from the share-partition start offset (SPSO) to the
@@ -185,11 +184,5 @@ final class InFlightRecords {
       }
     }
     return first;
-  }
-
-  /** Returns the delivery state of an offset, or null if it is outside the in-flight range. */
-  @Nullable InFlightState at(long offset) {
-    List<OffsetRangeMap.Range<InFlightState>> found = states.between(offset, offset);
-    return found.isEmpty() ? null : found.get(0).value();
   }
 }

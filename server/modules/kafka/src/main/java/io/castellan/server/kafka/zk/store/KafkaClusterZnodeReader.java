@@ -330,21 +330,6 @@ public final class KafkaClusterZnodeReader {
   }
 
   /**
-   * Reads the config of one entity, such as a topic or user. The callback receives an empty config
-   * if the znode is missing or unreadable.
-   */
-  void config(String path, Consumer<Map<String, String>> done) {
-    znodes.read(
-        path,
-        false,
-        result -> {
-          Map<String, String> config =
-              parseOrNull(result, node -> EntityConfigZnode.decode(path, node.data()));
-          done.accept(config == null ? Map.of() : config);
-        });
-  }
-
-  /**
    * Reads the config of one entity, such as a topic or user. If the znode does not exist, the
    * callback receives an empty config. If the znode cannot be read or parsed, the callback is not
    * called, so the entity keeps its current config.
