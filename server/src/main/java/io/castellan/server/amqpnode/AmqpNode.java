@@ -190,14 +190,14 @@ public final class AmqpNode implements Service {
     return app() != null;
   }
 
-  private @Nullable App app() {
+  private @Nullable AmqpApp app() {
     NodeControl node = control;
     return node == null ? null : node.app();
   }
 
   /** Calls the management API for the node's console. It blocks. */
   public HttpApi.Response callApi(HttpApi.Request request) throws IOException {
-    App app = app();
+    AmqpApp app = app();
     if (app == null) {
       throw new IOException("the AMQP server is not running");
     }
@@ -206,7 +206,7 @@ public final class AmqpNode implements Service {
 
   /** Starts reading the metrics. There are none while the application is stopped. */
   public CompletableFuture<MetricsSnapshot> readMetrics() {
-    App app = app();
+    AmqpApp app = app();
     return app == null
         ? CompletableFuture.completedFuture(MetricsSnapshot.EMPTY)
         : app.management().readMetrics();
@@ -214,13 +214,13 @@ public final class AmqpNode implements Service {
 
   /** Returns whether a stream or a queue uses a topic, or null while the application is stopped. */
   public @Nullable Boolean usesTopic(String topic) {
-    App app = app();
+    AmqpApp app = app();
     return app == null ? null : app.usesTopic(topic);
   }
 
   @Override
   public List<String> summary() {
-    App app = Objects.requireNonNull(control).app();
+    AmqpApp app = Objects.requireNonNull(control).app();
     List<String> lines = new ArrayList<>();
     for (Management.Port port :
         app == null ? List.<Management.Port>of() : app.management().ports()) {

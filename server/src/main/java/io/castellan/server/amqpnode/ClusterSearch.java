@@ -2,7 +2,7 @@ package io.castellan.server.amqpnode;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
-import io.castellan.server.amqpnode.Ensemble.Admission;
+import io.castellan.server.amqpnode.AmqpEnsemble.Admission;
 import io.castellan.server.amqpnode.PeerDiscovery.Peer;
 import io.castellan.server.amqpnode.PeerDiscovery.Phase;
 import io.castellan.server.config.ConfigException;
@@ -110,7 +110,7 @@ final class ClusterSearch {
     String voters = seed.path("voters").asText();
     for (String member : members(seed)) {
       int id = seed.path("ids").path(member).asInt();
-      if (!Ensemble.votesAt(voters, id, address)) {
+      if (!AmqpEnsemble.votesAt(voters, id, address)) {
         continue;
       }
       if (!member.equals(node)) {

@@ -74,9 +74,9 @@ final class ControlClient implements AutoCloseable {
   }
 
   /** Has a member give a node a new id in its cluster. */
-  Ensemble.Admission admit(String member, String joiner) throws IOException {
+  AmqpEnsemble.Admission admit(String member, String joiner) throws IOException {
     return JsonMappers.DEFAULT.treeToValue(
-        command(member, "admit", joiner), Ensemble.Admission.class);
+        command(member, "admit", joiner), AmqpEnsemble.Admission.class);
   }
 
   /** Tells a node that the caller's cluster counts it as a member. */

@@ -94,7 +94,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
 
   @Override
   public void handle(HttpCall call) {
-    App app = control.app();
+    AmqpApp app = control.app();
     if (app != null && !call.path().startsWith("/node/")) {
       app.management().handleAsAdmin(call);
       return;
@@ -146,7 +146,7 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
     AmqpConfig config = control.config();
     // In this order, so that a node is never seen between booting and running.
     boolean booting = control.isBooting();
-    App app = control.app();
+    AmqpApp app = control.app();
     Map<String, Object> status = new HashMap<>();
     status.put("node", name());
     status.put("running", app != null);
@@ -216,13 +216,13 @@ final class ControlRoutes implements HttpRequestHandler, AutoCloseable {
         "running", runningPlugins(control.app()));
   }
 
-  private static Set<String> runningPlugins(@Nullable App app) {
+  private static Set<String> runningPlugins(@Nullable AmqpApp app) {
     return app == null ? Set.of() : app.plugins();
   }
 
   /** Makes the running plug-ins those of the file, which the tool has edited. */
   private synchronized Map<String, Object> applyPlugins() throws IOException {
-    App app = control.app();
+    AmqpApp app = control.app();
     Set<String> before = runningPlugins(app);
     if (app != null) {
       Set<String> enabled =

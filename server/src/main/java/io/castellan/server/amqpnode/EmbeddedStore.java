@@ -2,7 +2,7 @@ package io.castellan.server.amqpnode;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.amqp.config.AmqpConfig;
-import io.castellan.server.amqpnode.Ensemble.Admission;
+import io.castellan.server.amqpnode.AmqpEnsemble.Admission;
 import io.castellan.server.amqpnode.NodeDirectory.Identity;
 import io.castellan.server.amqpnode.PeerDiscovery.Phase;
 import io.castellan.server.config.BrokerConfig;
@@ -34,8 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The store of {@code rabbitmq-server}: a broker and an {@link Ensemble} of the node's own, which
- * only nodes with the cookie can reach. The ensemble keeps running while the broker is stopped.
+ * The store of {@code rabbitmq-server}: a broker and an {@link AmqpEnsemble} of the node's own,
+ * which only nodes with the cookie can reach. The ensemble keeps running while the broker is
+ * stopped.
  */
 final class EmbeddedStore implements NodeStore {
   private static final Logger log = LoggerFactory.getLogger(EmbeddedStore.class);
@@ -57,7 +58,7 @@ final class EmbeddedStore implements NodeStore {
   private final NodeDirectory directory;
 
   private volatile Phase phase = Phase.SEEKING;
-  private volatile @Nullable Ensemble ensemble;
+  private volatile @Nullable AmqpEnsemble ensemble;
   private volatile @Nullable KafkaBroker broker;
   private volatile Supplier<Set<Integer>> liveIds = Set::of;
   private @Nullable RollCall rollCall;
@@ -109,7 +110,7 @@ final class EmbeddedStore implements NodeStore {
   }
 
   /** Starts the ensemble, if the directory belongs to a cluster. */
-  private @Nullable Ensemble open() throws IOException {
+  private @Nullable AmqpEnsemble open() throws IOException {
     Identity identity = ensemble == null ? directory.identity() : null;
     if (identity != null) {
       if (!identity.node().equals(node)) {
@@ -117,7 +118,7 @@ final class EmbeddedStore implements NodeStore {
             "The node is named %s, but %s has the data of %3$s. If this is that node, set RABBITMQ_NODENAME=%3$s. If the directory is a copy, use another RABBITMQ_MNESIA_DIR"
                 .formatted(node, directory.data(), identity.node()));
       }
-      ensemble = new Ensemble(directory.metadata(), identity, address, services, onLaneFailure);
+      ensemble = new AmqpEnsemble(directory.metadata(), identity, address, services, onLaneFailure);
       phase = Phase.MEMBER;
       if (ensemble.hasPartners()) {
         startRollCall(ensemble);
@@ -126,8 +127,8 @@ final class EmbeddedStore implements NodeStore {
     return ensemble;
   }
 
-  private Ensemble running() throws CommandRefusedException {
-    Ensemble running = ensemble;
+  private AmqpEnsemble running() throws CommandRefusedException {
+    AmqpEnsemble running = ensemble;
     if (running == null) {
       throw new CommandRefusedException(
           "not_running", node + " is in no cluster yet. Start its application");
@@ -196,7 +197,7 @@ final class EmbeddedStore implements NodeStore {
 
   /** Returns whether this node votes in a quorum, and completes its join if that is due. */
   private boolean awaitVote(long timeoutMs) throws IOException, InterruptedException {
-    Ensemble running = running();
+    AmqpEnsemble running = running();
     if (!running.awaitQuorum(timeoutMs)) {
       return false;
     }
@@ -236,7 +237,7 @@ final class EmbeddedStore implements NodeStore {
     caller = null;
     directory.create(
         new Identity(node, UUID.randomUUID().toString(), Roster.FIRST_ID),
-        metadata -> Ensemble.found(metadata, address));
+        metadata -> AmqpEnsemble.found(metadata, address));
     return unasked;
   }
 
@@ -251,7 +252,7 @@ final class EmbeddedStore implements NodeStore {
 
   @Override
   public void onExpected(String member, @Nullable String cluster) {
-    Ensemble running = ensemble;
+    AmqpEnsemble running = ensemble;
     if (running != null && running.identity().cluster().equals(cluster)) {
       return;
     }
@@ -268,13 +269,13 @@ final class EmbeddedStore implements NodeStore {
   }
 
   /** Starts the roll call, which a node that has always been alone does without. */
-  private synchronized void startRollCall(Ensemble running) {
+  private synchronized void startRollCall(AmqpEnsemble running) {
     if (rollCall == null && running.equals(ensemble)) {
       rollCall = new RollCall(running.identity(), peers, () -> absent(running), onLaneFailure);
     }
   }
 
-  private List<String> absent(Ensemble running) {
+  private List<String> absent(AmqpEnsemble running) {
     Set<Integer> live = liveIds.get();
     Map<String, Integer> ids = new HashMap<>(running.roster().ids());
     ids.remove(node);
@@ -299,14 +300,14 @@ final class EmbeddedStore implements NodeStore {
 
   @Override
   public List<String> members() {
-    Ensemble running = ensemble;
+    AmqpEnsemble running = ensemble;
     List<String> members = running == null ? List.of() : running.members();
     return members.contains(node) ? members : List.of(node);
   }
 
   @Override
   public void describe(Map<String, Object> status) {
-    Ensemble running = ensemble;
+    AmqpEnsemble running = ensemble;
     status.put("formation", phase.name());
     status.put("cluster_id", running == null ? "" : running.identity().cluster());
     if (running != null) {
@@ -320,7 +321,7 @@ final class EmbeddedStore implements NodeStore {
     if (!status.has("cluster_id")) {
       peers.admit(seed, node); // A node of a Kafka cluster explains its refusal itself.
     }
-    Ensemble running = open();
+    AmqpEnsemble running = open();
     if (running != null
         && running.identity().cluster().equals(status.path("cluster_id").asText())) {
       for (JsonNode member : status.path("members")) {
@@ -341,7 +342,7 @@ final class EmbeddedStore implements NodeStore {
     // The data goes last, so that a refusal by either cluster loses nothing.
     Admission admission = peers.admit(seed, node);
     onAdmitted.run();
-    Ensemble old = ensemble;
+    AmqpEnsemble old = ensemble;
     if (old != null && !old.identity().cluster().equals(admission.cluster())) {
       leave();
     }
@@ -360,7 +361,7 @@ final class EmbeddedStore implements NodeStore {
     closeEnsemble();
     directory.create(
         new Identity(node, admission.cluster(), admission.id()),
-        metadata -> Ensemble.join(metadata, admission));
+        metadata -> AmqpEnsemble.join(metadata, admission));
   }
 
   @Override
@@ -412,7 +413,7 @@ final class EmbeddedStore implements NodeStore {
 
   @Override
   public boolean knows(String other) {
-    Ensemble running = ensemble;
+    AmqpEnsemble running = ensemble;
     return running != null && running.roster().ids().containsKey(other);
   }
 
@@ -433,13 +434,13 @@ final class EmbeddedStore implements NodeStore {
     int id = Objects.requireNonNull(running().roster().ids().get(other));
     closeEnsemble();
     new CheckpointFile(directory.forgottenMarker(id)).write("");
-    Ensemble.removeOffline(directory.metadata(), id);
+    AmqpEnsemble.removeOffline(directory.metadata(), id);
     open();
   }
 
   @Override
   public List<String> halfForgotten() {
-    Ensemble running = ensemble;
+    AmqpEnsemble running = ensemble;
     return running == null
         ? List.of()
         : running.roster().ids().entrySet().stream()
@@ -450,7 +451,7 @@ final class EmbeddedStore implements NodeStore {
   }
 
   private void closeEnsemble() {
-    Ensemble running = ensemble;
+    AmqpEnsemble running = ensemble;
     synchronized (this) {
       ensemble = null;
       if (rollCall != null) {

@@ -22,8 +22,8 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The config of the {@link Ensemble}'s server. Only its voters are stored, in ZooKeeper's dynamic
- * config files, which the server rewrites on a reconfig.
+ * The config of the {@link AmqpEnsemble}'s server. Only its voters are stored, in ZooKeeper's
+ * dynamic config files, which the server rewrites on a reconfig.
  */
 final class EnsembleFiles {
   private static final String ZOO_CFG = "zoo.cfg";

@@ -29,7 +29,7 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
   private final Object memberChanges = new Object();
 
   private volatile AmqpConfig config;
-  private volatile @Nullable App app;
+  private volatile @Nullable AmqpApp app;
 
   /** That of the application, also while it waits for the other nodes. */
   private volatile @Nullable ClusterMembership membership;
@@ -65,12 +65,12 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
   }
 
   /** Returns the application, or null while it is stopped or starting. */
-  @Nullable App app() {
+  @Nullable AmqpApp app() {
     return app;
   }
 
-  App running() throws CommandRefusedException {
-    App running = app;
+  AmqpApp running() throws CommandRefusedException {
+    AmqpApp running = app;
     if (running == null) {
       throw new CommandRefusedException(
           "not_running",
@@ -87,7 +87,7 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
 
   List<String> members() {
     List<String> members = store.members();
-    App running = app;
+    AmqpApp running = app;
     if (!members.isEmpty()) {
       return members;
     }
@@ -129,7 +129,7 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
       onBooting.run();
       LogCluster cluster = store.startBroker();
 
-      app = new App(config, cluster, readOnlyConsole, onLaneFailure, this::onJoining);
+      app = new AmqpApp(config, cluster, readOnlyConsole, onLaneFailure, this::onJoining);
     } catch (Exception e) {
       failure = e;
     }
@@ -205,7 +205,7 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
   void stopApp() {
     cancelStart();
     synchronized (this) {
-      App running = app;
+      AmqpApp running = app;
       app = null;
       membership = null;
       resumeWithBroker = false;
@@ -293,7 +293,7 @@ final class NodeControl implements BrokerService.Dependent, AutoCloseable {
   void forget(String node) throws IOException, InterruptedException {
     synchronized (memberChanges) {
       boolean lost = !checkCanForget(node);
-      App running = running();
+      AmqpApp running = running();
       store.checkQuorum();
       running.forget(List.of(node), lost);
       store.remove(node);

@@ -4,7 +4,7 @@
  *
  * <p>{@code AmqpNode} serves the tools' commands on the cluster port. Under {@code rabbitmq-server}
  * its logs are those of a broker and a ZooKeeper server that share that port and bind none of their
- * own. Only {@code Ensemble} knows that the metadata is in ZooKeeper.
+ * own. Only {@code AmqpEnsemble} knows that the metadata is in ZooKeeper.
  *
  * <p>Every node votes, also while its application is stopped. A node that joins or is reset gets a
  * new id and an empty directory, so nothing of its past can be mistaken for a replica.

@@ -77,8 +77,8 @@ record DataDirectory(
   }
 
   /** Returns the step that keeps every server from starting on this directory. */
-  Step fence() {
-    return new Step(
+  MigrationStep fence() {
+    return new MigrationStep(
         "Mark " + path + " as being converted",
         () -> {
           Path file = path.resolve(KraftMetaProperties.FILE);
@@ -96,9 +96,9 @@ record DataDirectory(
   }
 
   /** Returns the step that brings back the original {@code meta.properties}. */
-  Step restore() {
+  MigrationStep restore() {
     Path file = path.resolve(KraftMetaProperties.FILE);
-    return new Step(
+    return new MigrationStep(
         "Restore " + file,
         () -> {
           if (original.exists()) {

@@ -107,17 +107,17 @@ record LogChanges(Map<Path, Uuid> topicIds, Map<Path, TopicPartition> deleted, L
     return !id.equals(stored);
   }
 
-  List<Step> steps() {
-    List<Step> steps = new ArrayList<>();
+  List<MigrationStep> steps() {
+    List<MigrationStep> steps = new ArrayList<>();
     if (!topicIds.isEmpty()) {
       steps.add(
-          new Step(
+          new MigrationStep(
               "Write the topic id into " + topicIds.size() + " logs",
               () -> topicIds.forEach(PartitionMetadataFile::write)));
     }
     if (!deleted.isEmpty()) {
       steps.add(
-          new Step(
+          new MigrationStep(
               "Mark " + deleted.size() + " logs of deleted topics for deletion",
               () ->
                   deleted.forEach(

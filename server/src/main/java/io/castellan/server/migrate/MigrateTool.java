@@ -113,8 +113,8 @@ public final class MigrateTool {
   }
 
   private void run(List<StoppedNode> nodes) throws IOException {
-    List<Step> steps = options.revert ? planRevert(nodes) : planConversion(nodes);
-    for (Step step : steps) {
+    List<MigrationStep> steps = options.revert ? planRevert(nodes) : planConversion(nodes);
+    for (MigrationStep step : steps) {
       out.println(step.description());
       if (!options.dryRun) {
         step.action().run();
@@ -134,15 +134,15 @@ public final class MigrateTool {
         + (options.revert ? "reverted." : "converted.");
   }
 
-  private List<Step> planRevert(List<StoppedNode> nodes) throws IOException {
-    List<Step> steps = new ArrayList<>();
+  private List<MigrationStep> planRevert(List<StoppedNode> nodes) throws IOException {
+    List<MigrationStep> steps = new ArrayList<>();
     for (StoppedNode node : nodes) {
       steps.addAll(NodeRevert.plan(node, notes::add));
     }
     return steps;
   }
 
-  private List<Step> planConversion(List<StoppedNode> nodes) throws IOException {
+  private List<MigrationStep> planConversion(List<StoppedNode> nodes) throws IOException {
     for (StoppedNode node : nodes) {
       NodeConversion.checkNotInKraft(node);
     }
@@ -155,7 +155,7 @@ public final class MigrateTool {
     if (options.importFile == null && options.exportFile == null) {
       checkAllAreHere(nodes, export);
     }
-    List<Step> steps = new ArrayList<>();
+    List<MigrationStep> steps = new ArrayList<>();
     for (StoppedNode node : nodes) {
       // An export only checks its node, whose notes are printed at the import.
       steps.addAll(
@@ -164,7 +164,7 @@ public final class MigrateTool {
     Path file = options.exportFile;
     return file == null
         ? steps
-        : List.of(new Step("Write the metadata to " + file, () -> export.write(file)));
+        : List.of(new MigrationStep("Write the metadata to " + file, () -> export.write(file)));
   }
 
   private static void checkAllAreHere(List<StoppedNode> nodes, ClusterExport export) {

@@ -106,9 +106,9 @@ record NodeConfig(
   /**
    * Copies the file as it is now, because the operator may have changed it since the conversion.
    */
-  Step keepCurrent() {
+  MigrationStep keepCurrent() {
     Path copy = Path.of(file + ".kraft");
-    return new Step(
+    return new MigrationStep(
         "Copy " + file + " to " + copy,
         () -> replace(copy, Files.readAllBytes(requireNonNull(file))));
   }

@@ -48,7 +48,7 @@ final class NodeConversion {
    *
    * @param notes receives what the operator has to know or do
    */
-  static List<Step> plan(StoppedNode node, ClusterExport export, Consumer<String> notes)
+  static List<MigrationStep> plan(StoppedNode node, ClusterExport export, Consumer<String> notes)
       throws IOException {
     NodeConversion conversion = new NodeConversion(node, export, notes);
     conversion.checkIdentity();
@@ -98,15 +98,16 @@ final class NodeConversion {
     }
   }
 
-  private List<Step> steps(LogChanges logs) throws IOException {
+  private List<MigrationStep> steps(LogChanges logs) throws IOException {
     noteLeftovers(logs);
-    List<Step> steps = new ArrayList<>();
+    List<MigrationStep> steps = new ArrayList<>();
     node.directories().forEach(directory -> steps.add(directory.fence()));
     Path snapshot = SnapshotFile.path(node.metadataLog(), export.snapshotEnd());
-    steps.add(new Step("Write the metadata to " + snapshot, () -> writeSnapshot(snapshot)));
+    steps.add(
+        new MigrationStep("Write the metadata to " + snapshot, () -> writeSnapshot(snapshot)));
     if (Files.exists(node.ensembleDir())) {
       steps.add(
-          new Step(
+          new MigrationStep(
               "Move " + node.ensembleDir() + " to " + node.keptEnsembleDir(),
               () -> {
                 DurableFileOps.rename(node.ensembleDir(), node.keptEnsembleDir());
@@ -116,7 +117,7 @@ final class NodeConversion {
     steps.addAll(logs.steps());
     if (!keys.isEmpty() && node.config().isWritable()) {
       steps.add(
-          new Step(
+          new MigrationStep(
               "Rewrite %s, and keep the original as *%s%s"
                   .formatted(node.config(), NodeConfig.BACKUP_SUFFIX, keys),
               () -> node.config().rewrite(keys)));
@@ -185,7 +186,7 @@ final class NodeConversion {
     return new SnapshotFile.Header(0, 1, new VoterSet(voters));
   }
 
-  private Step format(Path directory) {
+  private MigrationStep format(Path directory) {
     Uuid id =
         export.dynamicQuorum() && converted.isController() && directory.equals(node.metadataDir())
             ? DerivedIds.voterDirectory(export.clusterId(), node.id())
@@ -193,7 +194,7 @@ final class NodeConversion {
     Map<String, String> meta =
         new TreeMap<>(KraftMetaProperties.ofRaft(node.id(), export.clusterId(), id).entries());
     meta.put(DataDirectory.EXPORT_ZXID, Long.toString(export.lastZxid()));
-    return new Step(
+    return new MigrationStep(
         "Write " + directory.resolve(KraftMetaProperties.FILE) + " for KRaft",
         () -> DirectoryFormatter.writeMeta(directory, new KraftMetaProperties(meta)));
   }

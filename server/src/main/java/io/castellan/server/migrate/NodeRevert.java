@@ -15,10 +15,10 @@ final class NodeRevert {
   private NodeRevert() {}
 
   /** Returns the steps, which are none if the node was not converted. Changes nothing. */
-  static List<Step> plan(StoppedNode node, Consumer<String> notes) throws IOException {
+  static List<MigrationStep> plan(StoppedNode node, Consumer<String> notes) throws IOException {
     List<DataDirectory> touched =
         node.directories().stream().filter(DataDirectory::touched).toList();
-    List<Step> steps = new ArrayList<>();
+    List<MigrationStep> steps = new ArrayList<>();
     if (touched.isEmpty()) {
       return steps;
     }
@@ -48,7 +48,7 @@ final class NodeRevert {
     List<Path> derived = logsWithDerivedIds(node);
     if (!derived.isEmpty()) {
       steps.add(
-          new Step(
+          new MigrationStep(
               "Remove the topic ids that ZooKeeper does not have from " + derived.size() + " logs",
               () ->
                   derived.forEach(
@@ -56,19 +56,19 @@ final class NodeRevert {
     }
     if (Files.exists(node.keptEnsembleDir())) {
       steps.add(
-          new Step(
+          new MigrationStep(
               "Move " + node.keptEnsembleDir() + " to " + node.ensembleDir(),
               () -> DurableFileOps.rename(node.keptEnsembleDir(), node.ensembleDir())));
     }
     steps.add(
-        new Step(
+        new MigrationStep(
             "Delete " + node.metadataLog(),
             () -> {
               node.clearMetadataLog();
               DurableFileOps.delete(node.metadataLog());
             }));
     if (node.config().rewritten()) {
-      steps.add(new Step("Restore " + node.config(), node.config()::restore));
+      steps.add(new MigrationStep("Restore " + node.config(), node.config()::restore));
     }
     touched.forEach(directory -> steps.add(directory.restore()));
     return steps;

@@ -44,7 +44,7 @@ final class WriteBack implements RaftReader {
   }
 
   /** Checks that the metadata can be written back, and returns the step that does it, if any. */
-  static List<Step> plan(StoppedNode node, String exportZxid, Consumer<String> notes)
+  static List<MigrationStep> plan(StoppedNode node, String exportZxid, Consumer<String> notes)
       throws IOException {
     if (!node.config().directories().containsAll(node.config().currentDirectories())) {
       throw new MigrationException(
@@ -70,7 +70,7 @@ final class WriteBack implements RaftReader {
     }
     writeBack.run(false);
     return List.of(
-        new Step(
+        new MigrationStep(
             "Copy the metadata in "
                 + node.metadataLog()
                 + " to ZooKeeper, unless a later copy is there",

@@ -19,7 +19,7 @@ import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.config.kraft.QuorumVoter;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.kraft.image.AclRecords;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.EntityConfigs;
 import io.castellan.server.kafka.kraft.image.TokenRecords;
 import io.castellan.server.kafka.metadata.ClusterFeatures;
@@ -223,7 +223,7 @@ final class ZnodeConverter {
             state.leaderEpoch(),
             znode == null ? 0 : znode.stat().version(),
             Collections.nCopies(
-                version.hasDirectories() ? replicas.size() : 0, Directories.MIGRATING),
+                version.hasDirectories() ? replicas.size() : 0, DirectoryIds.MIGRATING),
             null,
             null));
   }

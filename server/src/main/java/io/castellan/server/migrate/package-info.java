@@ -8,9 +8,9 @@
  * Converting on each machine separately was rejected: stopped ensemble members can differ, and two
  * snapshots that differ at the same offset would never be noticed.
  *
- * <p>A node is changed in {@link Step}s, each of which can be repeated. The first marks its {@code
- * meta.properties} with a version that no server accepts, and the last replaces that mark, so no
- * server starts on a half-converted node. Everything is checked before the first step.
+ * <p>A node is changed in {@link MigrationStep}s, each of which can be repeated. The first marks
+ * its {@code meta.properties} with a version that no server accepts, and the last replaces that
+ * mark, so no server starts on a half-converted node. Everything is checked before the first step.
  */
 @NullMarked
 package io.castellan.server.migrate;

@@ -13,7 +13,7 @@ import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.Delivery;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.MessageProperties;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import java.io.File;
@@ -169,7 +169,7 @@ class AmqpServerTest {
     channel.waitForConfirmsOrDie();
     BlockingQueue<String> notices = new LinkedBlockingQueue<>();
     connection.addBlockedListener(notices::add, () -> notices.add("unblocked"));
-    Broker broker = cluster.server(0).broker();
+    AmqpBroker broker = cluster.server(0).broker();
     try (Connection consumer = cluster.connect(0)) {
       broker.alarms().setDiskLimit(Long.MAX_VALUE);
       broker.checkAlarms().get();

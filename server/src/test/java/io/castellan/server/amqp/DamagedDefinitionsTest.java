@@ -9,7 +9,7 @@ import com.rabbitmq.client.AuthenticationFailureException;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.MessageProperties;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.LostRecords;
@@ -47,7 +47,7 @@ class DamagedDefinitionsTest {
       assertNull(intact.exchange("/", "deleted"));
       cluster.connect(0).close();
 
-      Broker broker =
+      AmqpBroker broker =
           restart(
               cluster, log -> log.replace("amq.match", "amq.mXtch").replace("orders", "ordXrs"));
       assertNull(broker.definitions().queue("/", "orders"));
@@ -62,7 +62,7 @@ class DamagedDefinitionsTest {
     }
   }
 
-  private static Broker restart(AmqpTestCluster cluster, UnaryOperator<String> damage)
+  private static AmqpBroker restart(AmqpTestCluster cluster, UnaryOperator<String> damage)
       throws Exception {
     cluster.stop(0);
     Path file = cluster.logDir(0).resolve("__amqp_definitions-0/" + "0".repeat(20) + ".log");

@@ -26,7 +26,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
@@ -438,7 +438,7 @@ class StreamBridgeTest {
     channel.queueDeclare(queue, true, false, false, arguments);
   }
 
-  private Broker broker() {
+  private AmqpBroker broker() {
     return cluster.server(0).broker();
   }
 

@@ -18,7 +18,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.Delivery;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
 import java.io.IOException;
@@ -48,7 +48,7 @@ class VhostIsolationTest {
   private static final String ALL = "{'configure':'.*','write':'.*','read':'.*'}";
 
   private AmqpTestCluster cluster;
-  private Broker broker;
+  private AmqpBroker broker;
   private ManagementClient api;
   private Channel owner;
   private Channel tenant;

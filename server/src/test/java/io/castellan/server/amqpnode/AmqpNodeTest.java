@@ -13,7 +13,7 @@ import io.castellan.server.amqp.node.ClusterPort;
 import io.castellan.server.amqp.node.ClusterTls;
 import io.castellan.server.amqp.node.Cookie;
 import io.castellan.server.amqp.node.NodeRegistry;
-import io.castellan.server.amqpnode.Ensemble.Admission;
+import io.castellan.server.amqpnode.AmqpEnsemble.Admission;
 import io.castellan.server.amqpnode.NodeDirectory.Identity;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
@@ -235,10 +235,10 @@ class AmqpNodeTest {
         var port =
             new ClusterPort(
                 loops, config.clusterAddress(), node.name, cookie, ClusterTls.OFF, registry)) {
-      directory.create(identity, metadata -> Ensemble.join(metadata, admission));
+      directory.create(identity, metadata -> AmqpEnsemble.join(metadata, admission));
       port.accept();
       try (var ensemble =
-          new Ensemble(directory.metadata(), identity, address, port::service, (l, e) -> {})) {
+          new AmqpEnsemble(directory.metadata(), identity, address, port::service, (l, e) -> {})) {
         assertTrue(ensemble.awaitQuorum(60_000));
       }
     }

@@ -449,7 +449,7 @@ class ArchitectureTest {
                 .and()
                 .haveNameNotMatching(
                     ".*\\.(AdminServer|PrometheusEndpoint|ControlRoutes|SchemaRegistry|RegistryRequest"
-                        + "|Management(Handler|Request|Console)?|Metrics"
+                        + "|Management(Handler|Request|Console)?|AmqpScrape"
                         + "|ClusterMounts|ConsoleServer|RequestWorkers|WebRequest)")
                 .should()
                 .accessTargetWhere(

@@ -1,6 +1,6 @@
 package io.castellan.server.amqp;
 
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.Topology;
 import io.castellan.server.amqp.catalog.ClusterMembership;
 import io.castellan.server.amqp.config.AmqpConfig;
@@ -47,7 +47,7 @@ public final class AmqpServer implements AutoCloseable {
   private final AmqpConfig config;
   private final Closer resources = new Closer();
   private final NettyTransport transport;
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Connections connections;
   private final Management management;
   private final List<ServerSocketListener> listeners = new CopyOnWriteArrayList<>();
@@ -61,7 +61,8 @@ public final class AmqpServer implements AutoCloseable {
             Math.min(MAX_EVENT_LOOPS, Math.max(1, Runtime.getRuntime().availableProcessors() / 2)));
     transport = resources.add(NettyTransport.open("amqp", loops));
     broker =
-        resources.add(new Broker(config, cluster, transport, KafkaBridge::new, clock, onFailure));
+        resources.add(
+            new AmqpBroker(config, cluster, transport, KafkaBridge::new, clock, onFailure));
     connections = new Connections(broker);
     management = new Management(broker, connections, transport, this::ports);
   }
@@ -191,7 +192,7 @@ public final class AmqpServer implements AutoCloseable {
     return transport;
   }
 
-  public Broker broker() {
+  public AmqpBroker broker() {
     return broker;
   }
 

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.kraft.broker;
 
-import static io.castellan.server.kafka.kraft.image.Directories.LOST;
+import static io.castellan.server.kafka.kraft.image.DirectoryIds.LOST;
 import static io.castellan.server.kafka.metadata.PartitionImage.NO_LEADER;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -25,8 +25,8 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.firststart.FirstStart;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
-import io.castellan.server.kafka.kraft.client.Controllers;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.client.ControllerFinder;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
 import io.castellan.server.kafka.partition.DiskFailures;
@@ -93,7 +93,7 @@ class DirectoryReportsTest {
     Files.createDirectory(root.resolve("a/t-0"));
     directories = LogDirectories.open(config.logs().dirs());
     home = requireNonNull(settings.directoryIds().get(root.resolve("a")));
-    Controllers controllers = controllers();
+    ControllerFinder controllers = controllers();
     ControllerChannel channel = new ControllerChannel(controllers, lane, "test", 1000);
     reporter = new DirectoryReporter(settings, directories, () -> image, channel, () -> 1, lane);
     session =
@@ -186,7 +186,7 @@ class DirectoryReportsTest {
                         (byte) 0,
                         0,
                         0,
-                        List.of(assigned, Directories.UNASSIGNED),
+                        List.of(assigned, DirectoryIds.UNASSIGNED),
                         eligible,
                         null)),
                 3);
@@ -204,7 +204,7 @@ class DirectoryReportsTest {
     }
   }
 
-  private Controllers controllers() {
+  private ControllerFinder controllers() {
     KafkaApiHandlerRegistry handlers = new KafkaApiHandlerRegistry();
     handlers.register(
         BrokerRegistration.Request.class,
@@ -227,7 +227,7 @@ class DirectoryReportsTest {
                 getClass().getClassLoader(),
                 new Class<?>[] {RaftClient.class},
                 (proxy, method, arguments) -> new LeaderAndEpoch(1, 1));
-    return new Controllers(
+    return new ControllerFinder(
         1,
         leader,
         (address, client) -> fail("the controller is local"),

@@ -4,7 +4,7 @@ import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.routing.ExchangeRouter;
@@ -31,13 +31,13 @@ final class DeadLetterRouter {
     }
   }
 
-  private final Broker broker;
-  private final Worker worker;
+  private final AmqpBroker broker;
+  private final BrokerWorker worker;
 
   /** When each dead letter was sent that its target has not confirmed. Targets confirm in order. */
   private final Map<Target, Deque<Long>> unconfirmed = new HashMap<>();
 
-  DeadLetterRouter(Broker broker, Worker worker) {
+  DeadLetterRouter(AmqpBroker broker, BrokerWorker worker) {
     this.broker = broker;
     this.worker = worker;
   }
@@ -45,7 +45,7 @@ final class DeadLetterRouter {
   void forward(Forwarding deadLetter, Consumer<Result> whenDone) {
     Queue from = deadLetter.from();
     Message message = deadLetter.message();
-    Death death = deadLetter.death();
+    DeathReason death = deadLetter.death();
     if (deadLetter.orphan() && from.type() != QueueType.DELAY) {
       send(deadLetter, message, List.of(from), whenDone);
       return;
@@ -73,7 +73,7 @@ final class DeadLetterRouter {
     List<Queue> queues = broker.router().route(table, message);
     if (death != null) {
       // As in RabbitMQ, a dead letter returns to a queue only if a consumer has rejected it since.
-      Set<String> cycle = Death.cycle(message);
+      Set<String> cycle = DeathReason.cycle(message);
       queues.removeIf(queue -> cycle.contains(queue.name()));
     }
     send(deadLetter, message, queues, whenDone);

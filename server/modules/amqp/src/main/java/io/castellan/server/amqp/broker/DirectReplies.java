@@ -4,8 +4,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
-import io.castellan.server.amqp.peer.Peers;
 import io.castellan.server.logs.LogCluster;
 import java.util.List;
 import java.util.Map;
@@ -29,11 +29,11 @@ public final class DirectReplies {
       PeerService.of("direct-reply", Reply.class, Boolean.class);
 
   private final LogCluster cluster;
-  private final Peers peers;
+  private final PeerLinks peers;
   private final MessageMemory memory;
   private final Map<String, Requester> requesters = new ConcurrentHashMap<>();
 
-  DirectReplies(LogCluster cluster, Peers peers, MessageMemory memory) {
+  DirectReplies(LogCluster cluster, PeerLinks peers, MessageMemory memory) {
     this.memory = memory;
     this.cluster = cluster;
     this.peers = peers;

@@ -8,12 +8,12 @@ import java.util.concurrent.CompletableFuture;
 /** The exclusive queues of a connection. It belongs to that connection's event loop. */
 public final class ExclusiveQueues {
   private final String id = Topology.uniqueName("");
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Set<Long> queues = new HashSet<>();
   private int pruneAt = 16;
   private boolean closed;
 
-  public ExclusiveQueues(Broker broker) {
+  public ExclusiveQueues(AmqpBroker broker) {
     this.broker = broker;
   }
 

@@ -8,7 +8,7 @@ import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Access.Right;
+import io.castellan.server.amqp.broker.VhostAccess.Right;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Change;
@@ -44,11 +44,11 @@ public final class Topology {
 
   public record Declared(Queue queue, QueueStats stats) {}
 
-  private final Broker broker;
-  private final Worker worker;
+  private final AmqpBroker broker;
+  private final BrokerWorker worker;
   private final Definitions definitions;
 
-  Topology(Broker broker, Worker worker) {
+  Topology(AmqpBroker broker, BrokerWorker worker) {
     this.broker = broker;
     this.worker = worker;
     this.definitions = broker.definitions();
@@ -73,7 +73,7 @@ public final class Topology {
         .whenCompleteAsync((changed, failure) -> {}, worker.loop());
   }
 
-  public Exchange findExchange(Access access, String name) {
+  public Exchange findExchange(VhostAccess access, String name) {
     checkNotDefault(name);
     return exchange(access.vhost(), name);
   }
@@ -87,7 +87,7 @@ public final class Topology {
   }
 
   /** Completes with whether the exchange is new. */
-  public CompletableFuture<Boolean> declareExchange(Access access, Exchange exchange) {
+  public CompletableFuture<Boolean> declareExchange(VhostAccess access, Exchange exchange) {
     String name = exchange.name();
     Arguments.checkType(exchange);
     checkNotDefault(name);
@@ -131,7 +131,8 @@ public final class Topology {
   }
 
   /** Completes with whether there was such an exchange. */
-  public CompletableFuture<Boolean> deleteExchange(Access access, String name, boolean ifUnused) {
+  public CompletableFuture<Boolean> deleteExchange(
+      VhostAccess access, String name, boolean ifUnused) {
     String what = Definition.describe("exchange", access.vhost(), name);
     checkNotDefault(name);
     if (name.startsWith("amq.")) {
@@ -159,13 +160,13 @@ public final class Topology {
 
   /** Declares a queue passively, which in RabbitMQ 4.2.5 needs no permission on it. */
   public CompletableFuture<Declared> findQueue(
-      Access access, String name, @Nullable ExclusiveQueues connection) {
+      VhostAccess access, String name, @Nullable ExclusiveQueues connection) {
     Queue queue = queue(access.vhost(), name, connection);
     return worker.queues(queue).stats(queue, true).thenApply(stats -> new Declared(queue, stats));
   }
 
   public CompletableFuture<Declared> declareQueue(
-      Access access, Declaration declaration, @Nullable ExclusiveQueues connection) {
+      VhostAccess access, Declaration declaration, @Nullable ExclusiveQueues connection) {
     checkNotReserved("queue", declaration.name);
     String name = declaration.name.isEmpty() ? uniqueName("amq.gen-") : declaration.name;
     access.checkQueue(Right.CONFIGURE, name);
@@ -211,7 +212,7 @@ public final class Topology {
   }
 
   private CompletableFuture<Declared> declareQueue(
-      Access access, Queue wanted, @Nullable ExclusiveQueues connection) {
+      VhostAccess access, Queue wanted, @Nullable ExclusiveQueues connection) {
     Queue current = definitions.queue(wanted.vhost(), wanted.name());
     if (current == null) {
       Arguments.check(wanted);
@@ -287,7 +288,7 @@ public final class Topology {
 
   /** Completes with the number of ready messages, which is 0 if there was no such queue. */
   public CompletableFuture<Long> deleteQueue(
-      Access access,
+      VhostAccess access,
       String name,
       boolean ifUnused,
       boolean ifEmpty,
@@ -339,7 +340,7 @@ public final class Topology {
 
   /** Adds or removes a binding, and completes with whether that changed anything. */
   public CompletableFuture<Boolean> bind(
-      Access access, Binding binding, boolean add, @Nullable ExclusiveQueues connection) {
+      VhostAccess access, Binding binding, boolean add, @Nullable ExclusiveQueues connection) {
     String vhost = binding.vhost();
     if (binding.toQueue()) {
       access.checkQueue(Right.WRITE, binding.destination());

@@ -12,7 +12,7 @@ import io.castellan.server.amqp.definition.ChangeRules.Removed;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.peer.Link;
-import io.castellan.server.amqp.peer.Peers;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
@@ -56,7 +56,7 @@ public final class Catalog {
   private static final int BINDING_WORD_BYTES = 400;
 
   private final LogCluster cluster;
-  private final Peers peers;
+  private final PeerLinks peers;
   private final Lane lane;
   private final StateBudget.Account account;
   private final CatalogWriter writer;
@@ -67,7 +67,7 @@ public final class Catalog {
   private volatile Definition.@Nullable Member joined;
   private boolean restating;
 
-  public Catalog(LogCluster cluster, Peers peers, Lane lane, StateBudget.Scope budget) {
+  public Catalog(LogCluster cluster, PeerLinks peers, Lane lane, StateBudget.Scope budget) {
     this.cluster = cluster;
     this.peers = peers;
     this.lane = lane;

@@ -14,8 +14,8 @@ import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.LostRecords;
 import io.castellan.server.amqp.peer.Link;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
-import io.castellan.server.amqp.peer.Peers;
 import io.castellan.server.amqp.wire.RecordCodec;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.Fragments;
@@ -117,7 +117,7 @@ final class CatalogWriter {
     boolean committed;
   }
 
-  CatalogWriter(LogCluster cluster, Peers peers, Lane lane, Runnable onReady) {
+  CatalogWriter(LogCluster cluster, PeerLinks peers, Lane lane, Runnable onReady) {
     this.records = cluster.log(InternalTopic.DEFINITIONS.topic(), 0);
     this.lane = lane;
     this.onReady = onReady;

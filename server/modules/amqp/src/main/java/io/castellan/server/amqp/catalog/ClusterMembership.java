@@ -2,14 +2,14 @@ package io.castellan.server.amqp.catalog;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.catalog.core.Planner;
+import io.castellan.server.amqp.catalog.core.ClusterPlanner;
 import io.castellan.server.amqp.catalog.core.TopicView;
 import io.castellan.server.amqp.catalog.core.TopicView.Kind;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
-import io.castellan.server.amqp.peer.Peers;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.Placement;
@@ -37,22 +37,27 @@ public final class ClusterMembership {
 
   private final Member self;
   private final Catalog catalog;
-  private final Members members;
+  private final MemberTracker members;
   private final Lane lane;
   private final PlacedTopics topics;
-  private final Placer placer;
+  private final ReplicaPlacer placer;
   private final LeaderRecovery recovery;
   private volatile boolean joined;
   private boolean rejoining;
 
   public ClusterMembership(
-      Member self, LogCluster cluster, Peers peers, Catalog catalog, Members members, Lane lane) {
+      Member self,
+      LogCluster cluster,
+      PeerLinks peers,
+      Catalog catalog,
+      MemberTracker members,
+      Lane lane) {
     this.self = self;
     this.catalog = catalog;
     this.members = members;
     this.lane = lane;
     topics = new PlacedTopics(cluster, catalog.definitions());
-    placer = new Placer(topics, catalog, members, lane);
+    placer = new ReplicaPlacer(topics, catalog, members, lane);
     recovery = new LeaderRecovery(topics, peers, lane);
     catalog.listen(
         (old, now) -> {
@@ -130,7 +135,7 @@ public final class ClusterMembership {
                 members.isRunning(queue.shard().node())
                     || catalog.definitions().queue(queue.id()) == null,
             POLL_MS,
-            2 * Planner.END_RUN_MS)
+            2 * ClusterPlanner.END_RUN_MS)
         .exceptionally(timeout -> null);
   }
 

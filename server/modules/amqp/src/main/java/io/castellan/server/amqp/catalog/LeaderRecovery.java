@@ -7,8 +7,8 @@ import io.castellan.server.amqp.catalog.core.TopicView;
 import io.castellan.server.amqp.catalog.core.TopicView.Kind;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
-import io.castellan.server.amqp.peer.Peers;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.ElectableLog;
 import io.castellan.server.logs.ElectableLog.Tail;
@@ -53,12 +53,12 @@ public final class LeaderRecovery {
 
   private final LogCluster cluster;
   private final PlacedTopics topics;
-  private final Peers peers;
+  private final PeerLinks peers;
   private final Lane lane;
   private Map<Vacancy, Long> vacantSinceMs = Map.of();
   private long nextWarningMs = Long.MIN_VALUE;
 
-  public LeaderRecovery(PlacedTopics topics, Peers peers, Lane lane) {
+  public LeaderRecovery(PlacedTopics topics, PeerLinks peers, Lane lane) {
     this.cluster = topics.cluster();
     this.topics = topics;
     this.peers = peers;

@@ -15,7 +15,7 @@ import io.castellan.amqp.protocol.Method;
 import io.castellan.amqp.protocol.QueueMethod;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.amqp.protocol.TxMethod;
-import io.castellan.server.amqp.broker.Access;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.lane.Failures;
@@ -42,8 +42,8 @@ final class AmqpChannel {
 
   final AmqpConnection connection;
   final int number;
-  final Access access;
-  final Counters counters;
+  final VhostAccess access;
+  final ChannelCounters counters;
 
   /**
    * Counts the channel's publishes, acks and cancels that their queues have not yet confirmed. It
@@ -52,9 +52,9 @@ final class AmqpChannel {
   final Confirm work;
 
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
-  private final Declarations declarations;
-  private final Publishing publishing;
-  private final Consuming consuming;
+  private final ChannelDeclarations declarations;
+  private final ChannelPublisher publishing;
+  private final ChannelConsumers consuming;
   private final Deque<Object> backlog = new ArrayDeque<>(0);
 
   /** The command that is being handled, or that the backlog waits for. */
@@ -73,11 +73,11 @@ final class AmqpChannel {
     this.connection = connection;
     this.number = number;
     access = connection.access();
-    counters = new Counters(connection.registry.totals(access.vhost(), connection.worker));
+    counters = new ChannelCounters(connection.registry.totals(access.vhost(), connection.worker));
     work = new Confirm(ok -> ended.complete(null));
-    declarations = new Declarations(this);
-    consuming = new Consuming(this, declarations);
-    publishing = new Publishing(this, consuming);
+    declarations = new ChannelDeclarations(this);
+    consuming = new ChannelConsumers(this, declarations);
+    publishing = new ChannelPublisher(this, consuming);
   }
 
   boolean isOpen() {

@@ -12,11 +12,11 @@ import io.castellan.amqp.protocol.DecodeError;
 import io.castellan.amqp.protocol.Method;
 import io.castellan.amqp.protocol.ProtocolHeader;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
 import io.castellan.server.amqp.broker.SizeLimit;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
 import io.netty.buffer.ByteBuf;
@@ -70,8 +70,8 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     CLOSED
   }
 
-  final Worker worker;
-  final Broker broker;
+  final BrokerWorker worker;
+  final AmqpBroker broker;
   final Connections registry;
   final FrameOutput output;
   final ExclusiveQueues exclusives;
@@ -117,7 +117,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
 
   AmqpConnection(
       Connections registry,
-      Worker worker,
+      BrokerWorker worker,
       Channel socket,
       CommandDecoder decoder,
       InetSocketAddress peer,
@@ -147,8 +147,9 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     return broker.clock().monotonicMs();
   }
 
-  Access access() {
-    return new Access(broker.definitions(), handshake.vhost, handshake.user, peer.getAddress());
+  VhostAccess access() {
+    return new VhostAccess(
+        broker.definitions(), handshake.vhost, handshake.user, peer.getAddress());
   }
 
   String name() {
@@ -596,7 +597,7 @@ final class AmqpConnection extends ChannelInboundHandlerAdapter {
     }
     SslHandler tls = socket.pipeline().get(SslHandler.class);
     SSLSession session = tls == null ? null : tls.engine().getSession();
-    X509Certificate certificate = Login.certificate(socket);
+    X509Certificate certificate = ConnectionLogin.certificate(socket);
     return new ConnectionInfo(
         exclusives.id(),
         name(),

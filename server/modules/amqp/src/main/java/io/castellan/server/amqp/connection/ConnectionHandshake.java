@@ -8,7 +8,7 @@ import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.Method;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.metrics.CastellanVersion;
 import io.netty.channel.Channel;
 import java.net.InetAddress;
@@ -42,7 +42,7 @@ final class ConnectionHandshake {
           "per_consumer_qos",
           "direct_reply_to");
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Channel socket;
   private final InetAddress from;
   private final List<byte[]> responses = new ArrayList<>(2);
@@ -63,7 +63,7 @@ final class ConnectionHandshake {
   int frameMax;
   int heartbeatSeconds;
 
-  ConnectionHandshake(Broker broker, Channel socket, InetAddress from) {
+  ConnectionHandshake(AmqpBroker broker, Channel socket, InetAddress from) {
     this.broker = broker;
     this.socket = socket;
     this.from = from;
@@ -83,10 +83,10 @@ final class ConnectionHandshake {
     properties.put("information", FieldValue.of("Castellan " + CastellanVersion.TEXT));
     properties.put("platform", FieldValue.of("Java " + Runtime.version().feature()));
     properties.put("product", FieldValue.of("RabbitMQ"));
-    properties.put("version", FieldValue.of(Broker.RABBITMQ_VERSION));
+    properties.put("version", FieldValue.of(AmqpBroker.RABBITMQ_VERSION));
     properties.put(RESTORE_QUEUE, FieldValue.of(true));
     properties.put("x-max-message-size", FieldValue.of(broker.sizeLimit().bytes()));
-    String mechanisms = String.join(" ", Login.mechanisms(broker.config(), socket));
+    String mechanisms = String.join(" ", ConnectionLogin.mechanisms(broker.config(), socket));
     return new ConnectionMethod.Start(0, 9, FieldTable.of(properties), mechanisms, "en_US");
   }
 
@@ -129,12 +129,12 @@ final class ConnectionHandshake {
 
   private Method logIn(byte[] response) {
     responses.add(response);
-    String challenge = Login.challenge(broker.config(), socket, mechanism, responses);
+    String challenge = ConnectionLogin.challenge(broker.config(), socket, mechanism, responses);
     if (challenge != null) {
       expected = "connection.secure-ok";
       return new ConnectionMethod.Secure(challenge.getBytes(UTF_8));
     }
-    user = Login.check(broker, socket, from, mechanism, responses);
+    user = ConnectionLogin.check(broker, socket, from, mechanism, responses);
     responses.clear();
     expected = "connection.tune-ok";
     return new ConnectionMethod.Tune(channelMax, frameMax, broker.config().heartbeatSeconds());

@@ -3,8 +3,8 @@ package io.castellan.server.amqp.connection;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.CommandDecoder;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.connection.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
@@ -42,10 +42,10 @@ public final class Connections {
 
   private static final String EXPELLED = "the cluster has marked this node as down";
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Set<AmqpConnection> all = ConcurrentHashMap.newKeySet();
   private final Map<List<String>, Integer> counts = new HashMap<>();
-  private final Map<String, Map<Worker, Counters>> totals = new HashMap<>();
+  private final Map<String, Map<BrokerWorker, ChannelCounters>> totals = new HashMap<>();
   private final Map<String, Traffic> otherTraffic = new HashMap<>();
   private long connectionsOpened;
   private long channelsOpened;
@@ -55,7 +55,7 @@ public final class Connections {
   private volatile boolean isolated;
   private long lastTickMs = Long.MAX_VALUE;
 
-  public Connections(Broker broker) {
+  public Connections(AmqpBroker broker) {
     this.broker = broker;
     broker.onAlarm(() -> forEach(AmqpConnection::onAlarm));
     broker
@@ -177,10 +177,10 @@ public final class Connections {
     counts.merge(key, change, (a, b) -> a + b == 0 ? null : a + b);
   }
 
-  synchronized Counters totals(String vhost, Worker worker) {
+  synchronized ChannelCounters totals(String vhost, BrokerWorker worker) {
     return totals
         .computeIfAbsent(vhost, name -> new HashMap<>())
-        .computeIfAbsent(worker, unused -> new Counters(null));
+        .computeIfAbsent(worker, unused -> new ChannelCounters(null));
   }
 
   /** Counts traffic that belongs to no channel. */

@@ -5,7 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.amqp.protocol.BasicMethod;
 import io.castellan.amqp.protocol.Frames;
 import io.castellan.amqp.protocol.Method;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The socket gets a chunk at a time, and the rest waits in the backlog. A frame that has been
  * begun cannot be taken back, so if the node needs that memory, the backlog moves to a {@link
- * Spool}. The order on the wire is socket, spool, backlog, buffer.
+ * OutputSpool}. The order on the wire is socket, spool, backlog, buffer.
  */
 final class FrameOutput {
   static final int CHUNK_BYTES = 64 * 1024;
@@ -50,7 +50,7 @@ final class FrameOutput {
   final MemoryPool turn = new MemoryPool(0);
 
   private final Channel socket;
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final MessageMemory memory;
   private final Runnable onProgress;
 
@@ -58,7 +58,7 @@ final class FrameOutput {
   private final Deque<ByteBuf> backlog = new ArrayDeque<>(0);
 
   private @Nullable ByteBuf buffer;
-  private @Nullable Spool spool;
+  private @Nullable OutputSpool spool;
 
   /** Null while the backlog and the spool are empty. */
   private @Nullable CompletableFuture<Void> drained;
@@ -81,7 +81,7 @@ final class FrameOutput {
   /** The bytes other than deliveries that were written since the socket last kept up. */
   private long replyBytes;
 
-  FrameOutput(Channel socket, Broker broker, Runnable onProgress) {
+  FrameOutput(Channel socket, AmqpBroker broker, Runnable onProgress) {
     this.socket = socket;
     this.broker = broker;
     this.memory = broker.memory();
@@ -277,7 +277,7 @@ final class FrameOutput {
       scheduleSpool(SPOOL_MS);
       return;
     }
-    spool = spool == null ? new Spool(directories.get(0)) : spool;
+    spool = spool == null ? new OutputSpool(directories.get(0)) : spool;
     List<ByteBuf> pieces = List.copyOf(backlog);
     awaitDisk(
         spool.append(pieces),

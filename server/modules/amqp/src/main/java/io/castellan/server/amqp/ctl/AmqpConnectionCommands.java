@@ -68,7 +68,7 @@ final class AmqpConnectionCommands {
   }
 
   private static void listConnections(CliContext s) {
-    Table table = Table.choose(s, "user peer_host peer_port state", CONNECTION_COLUMNS);
+    CliTable table = CliTable.choose(s, "user peer_host peer_port state", CONNECTION_COLUMNS);
     s.banner("Listing connections ...");
     JsonNode connections = s.client().get(api("connections"));
     for (JsonNode connection : connections) {
@@ -83,8 +83,8 @@ final class AmqpConnectionCommands {
   }
 
   private static void listChannels(CliContext s) {
-    Table table =
-        Table.choose(s, "pid user consumer_count messages_unacknowledged", CHANNEL_COLUMNS);
+    CliTable table =
+        CliTable.choose(s, "pid user consumer_count messages_unacknowledged", CHANNEL_COLUMNS);
     s.banner("Listing channels ...");
     JsonNode channels = s.client().get(api("channels"));
     for (JsonNode channel : channels) {
@@ -97,8 +97,8 @@ final class AmqpConnectionCommands {
   }
 
   private static void listConsumers(CliContext s) {
-    Table table =
-        Table.choose(
+    CliTable table =
+        CliTable.choose(
             s,
             "queue_name channel_pid consumer_tag ack_required prefetch_count active arguments",
             "activity_status");
@@ -116,8 +116,8 @@ final class AmqpConnectionCommands {
     String pid = s.args().get(0);
     s.banner("Closing connection %s, reason: %s...", pid, s.args().get(1));
     if (!pid.matches("<.+>")) {
-      throw Failure.error(
-          Failure.UNAVAILABLE, pid + " is not a pid. See list_connections pid name");
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE, pid + " is not a pid. See list_connections pid name");
     }
     close(s, connection -> pid(connection).equals(pid), s.args().get(1));
   }

@@ -61,7 +61,7 @@ record CliArguments(String command, List<String> values, Map<String, String> opt
                 : SHORT.getOrDefault(parts[0], parts[0]);
         if (parts.length == 1 && WITH_VALUE.contains(name)) {
           if (!rest.hasNext()) {
-            throw Failure.usage(word + " requires a value");
+            throw CliFailure.usage(word + " requires a value");
           }
           options.put(name, rest.next());
         } else if (parts.length == 1 || WITH_VALUE.contains(name) || !parts[1].equals("false")) {
@@ -108,7 +108,7 @@ record CliArguments(String command, List<String> values, Map<String, String> opt
     try {
       return Integer.parseInt(text);
     } catch (NumberFormatException e) {
-      throw Failure.usage(name + " must be an integer, not " + text);
+      throw CliFailure.usage(name + " must be an integer, not " + text);
     }
   }
 }

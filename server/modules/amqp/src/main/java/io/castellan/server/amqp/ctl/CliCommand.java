@@ -66,7 +66,7 @@ record CliCommand(
       if (!CliArguments.GENERAL.contains(option)
           && !usage.contains("[--" + option + "]")
           && !usage.contains("[--" + option + " ")) {
-        throw Failure.usage(
+        throw CliFailure.usage(
             "Invalid options for this command:\n" + (option.startsWith("-") ? "" : "--") + option);
       }
     }
@@ -76,9 +76,9 @@ record CliCommand(
       required += parameter.startsWith("<") ? 1 : 0;
     }
     if (arguments.size() < required) {
-      throw Failure.usage("not enough arguments.");
+      throw CliFailure.usage("not enough arguments.");
     } else if (arguments.size() >= parameters.length && !usage.contains("...")) {
-      throw Failure.usage("too many arguments.");
+      throw CliFailure.usage("too many arguments.");
     }
   }
 }

@@ -73,7 +73,7 @@ record CliContext(
       line = null;
     }
     if (line == null || line.isBlank()) {
-      throw Failure.badArgument("Password is not provided via argument or stdin");
+      throw CliFailure.badArgument("Password is not provided via argument or stdin");
     }
     return line.strip();
   }
@@ -110,7 +110,7 @@ record CliContext(
       TimeUnit.MILLISECONDS.sleep(ms);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw Failure.error(Failure.TEMPORARY, "Interrupted");
+      throw CliFailure.error(CliFailure.TEMPORARY, "Interrupted");
     }
   }
 
@@ -123,7 +123,7 @@ record CliContext(
   JsonNode vhost(String name) {
     JsonNode vhost = client.find(NodeClient.api("vhosts", name));
     if (vhost == null) {
-      throw Failure.noVhost(name);
+      throw CliFailure.noVhost(name);
     }
     return vhost;
   }
@@ -132,7 +132,7 @@ record CliContext(
   JsonNode user(String name, int exitCode) {
     JsonNode user = client.find(NodeClient.api("users", name));
     if (user == null) {
-      throw Failure.noUser(exitCode, name);
+      throw CliFailure.noUser(exitCode, name);
     }
     return user;
   }

@@ -40,8 +40,8 @@ final class CliJson {
       }
       return value;
     } catch (IOException e) {
-      throw Failure.error(
-          Failure.UNAVAILABLE,
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE,
           "Could not parse JSON document: "
               + (e instanceof JsonProcessingException json
                   ? json.getOriginalMessage()

@@ -1,6 +1,6 @@
 package io.castellan.server.amqp.ctl;
 
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.DistributionTls;
 import io.castellan.server.amqp.config.NodeEnvironment;
 import io.castellan.server.amqp.ctl.CliCommand.Tool;
@@ -120,8 +120,8 @@ public final class CliTool {
       run(args);
       return 0;
     } catch (ConfigException e) {
-      return report(Failure.error(Failure.CONFIG, String.valueOf(e.getMessage())), args);
-    } catch (Failure failure) {
+      return report(CliFailure.error(CliFailure.CONFIG, String.valueOf(e.getMessage())), args);
+    } catch (CliFailure failure) {
       return report(failure, args);
     }
   }
@@ -129,12 +129,12 @@ public final class CliTool {
   private void run(CliArguments args) {
     String name = args.command();
     if (name.equals("version") || (name.isEmpty() && args.has("version"))) {
-      out.println(Broker.RABBITMQ_VERSION);
+      out.println(AmqpBroker.RABBITMQ_VERSION);
     } else if (name.equals("help") || args.has("help")) {
       String topic = name.equals("help") ? (args.size() == 0 ? "" : args.get(0)) : name;
       out.print(topic.matches("|help|version") ? overview() : help(require(topic)));
     } else if (name.isEmpty()) {
-      throw Failure.plain(Failure.USAGE, overview());
+      throw CliFailure.plain(CliFailure.USAGE, overview());
     } else {
       CliCommand command = require(name);
       command.check(args);
@@ -142,7 +142,7 @@ public final class CliTool {
       if (args.has("dry-run")) {
         return;
       } else if (command.needsApp() && !session.client().status().path("running").asBoolean()) {
-        throw Failure.appStopped();
+        throw CliFailure.appStopped();
       }
       command.action().accept(session);
     }
@@ -150,7 +150,7 @@ public final class CliTool {
 
   private CliContext session(CliArguments args) {
     if (!FORMATTERS.contains(args.option("formatter", ""))) {
-      throw Failure.usage("This formatter is not supported. Use json, csv or pretty_table");
+      throw CliFailure.usage("This formatter is not supported. Use json, csv or pretty_table");
     }
     Map<String, String> effective = new HashMap<>(variables);
     if (args.has("longnames")) {
@@ -201,7 +201,8 @@ public final class CliTool {
     if (command != null && command.tools().contains(tool)) {
       return command;
     } else if (List.of(UNSUPPORTED.split("\\s+")).contains(name)) {
-      throw Failure.plain(Failure.USAGE, "Command '" + name + "' is not supported by Castellan.");
+      throw CliFailure.plain(
+          CliFailure.USAGE, "Command '" + name + "' is not supported by Castellan.");
     }
     String hint;
     if (command != null) {
@@ -213,7 +214,8 @@ public final class CliTool {
       hint =
           nearest == null ? "See '" + tool.program + " help'." : "Did you mean '" + nearest + "'? ";
     }
-    throw Failure.plain(Failure.USAGE, "\nCommand '" + name + "' not found. \n" + hint + "\n");
+    throw CliFailure.plain(
+        CliFailure.USAGE, "\nCommand '" + name + "' not found. \n" + hint + "\n");
   }
 
   private List<CliCommand> commands(Group group) {
@@ -249,7 +251,7 @@ public final class CliTool {
   }
 
   /** Unlike RabbitMQ's, an error does not repeat the arguments, which may hold a password. */
-  private int report(Failure failure, CliArguments args) {
+  private int report(CliFailure failure, CliArguments args) {
     out.flush();
     if (args.option("formatter", "").equals("json")) {
       err.println(

@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** The health checks. One that fails exits with {@link Failure#UNAVAILABLE}. */
+/** The health checks. One that fails exits with {@link CliFailure#UNAVAILABLE}. */
 final class HealthCommands {
   static final List<CliCommand> ALL =
       List.of(
@@ -103,7 +103,7 @@ final class HealthCommands {
     s.banner("Checking if RabbitMQ is running on node %s ...", s.node());
     boolean running = s.client().status().path("running").asBoolean();
     if (!running) {
-      throw Failure.error(Failure.UNAVAILABLE, describeRunning(s, false));
+      throw CliFailure.error(CliFailure.UNAVAILABLE, describeRunning(s, false));
     }
     s.message("%s", describeRunning(s, true));
   }
@@ -160,8 +160,8 @@ final class HealthCommands {
     if (!alarms.isEmpty()) {
       String text = String.join("\n", Alarm.lines(alarms));
       throw local
-          ? Failure.error(Failure.UNAVAILABLE, text)
-          : Failure.plain(Failure.UNAVAILABLE, text);
+          ? CliFailure.error(CliFailure.UNAVAILABLE, text)
+          : CliFailure.plain(CliFailure.UNAVAILABLE, text);
     }
     passed(
         s,
@@ -188,8 +188,8 @@ final class HealthCommands {
       }
     }
     if (!failures.isEmpty()) {
-      throw Failure.error(
-          Failure.UNAVAILABLE,
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE,
           "Connection to ports of the following listeners on node %s failed: %s"
               .formatted(s.node(), join(failures)));
     }
@@ -205,8 +205,8 @@ final class HealthCommands {
     s.banner("Asking node %s if there's an active listener on port %s ...", s.node(), port);
     SortedSet<Integer> ports = ports(s);
     if (!ports.contains(port)) {
-      throw Failure.plain(
-          Failure.UNAVAILABLE,
+      throw CliFailure.plain(
+          CliFailure.UNAVAILABLE,
           "No listener for port %s is active on node %s. Found listeners that use the following ports: %s"
               .formatted(port, s.node(), join(ports)));
     }
@@ -220,8 +220,8 @@ final class HealthCommands {
     Set<String> protocols =
         new TreeSet<>(s.client().status().path("listeners").findValuesAsText("protocol"));
     if (!protocols.contains(protocol)) {
-      throw Failure.error(
-          Failure.UNAVAILABLE,
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE,
           "No listener for protocol %s is active on node %s. Found listeners for the following protocols: %s"
               .formatted(protocol, s.node(), join(protocols)));
     }

@@ -12,7 +12,7 @@ import java.net.SocketTimeoutException;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Sends requests to one node, and turns what goes wrong into a {@link Failure}. */
+/** Sends requests to one node, and turns what goes wrong into a {@link CliFailure}. */
 final class NodeClient {
   static final int NOT_FOUND = 404;
 
@@ -42,7 +42,7 @@ final class NodeClient {
     for (String name : names) {
       if (name.isEmpty()) {
         // The path would be that of another resource.
-        throw Failure.badArgument("A name cannot be empty");
+        throw CliFailure.badArgument("A name cannot be empty");
       }
       path.append('/').append(HttpTarget.encode(name));
     }
@@ -124,8 +124,8 @@ final class NodeClient {
       return response.body().isBlank() ? JsonMappers.object() : CliJson.parse(response.body());
     }
     throw errorField(response, "error").equals("not_running")
-        ? Failure.appStopped()
-        : Failure.error(Failure.UNAVAILABLE, reason(response));
+        ? CliFailure.appStopped()
+        : CliFailure.error(CliFailure.UNAVAILABLE, reason(response));
   }
 
   static String reason(Response response) {
@@ -141,15 +141,15 @@ final class NodeClient {
     return field.isArray() ? String.join(": ", CliJson.texts(field)) : field.asText();
   }
 
-  Failure timedOut(long limitMs) {
-    return Failure.plain(
-        Failure.TEMPORARY,
+  CliFailure timedOut(long limitMs) {
+    return CliFailure.plain(
+        CliFailure.TEMPORARY,
         "Error: operation on node " + node + " timed out. Timeout value used: " + limitMs);
   }
 
-  private Failure unreachable(IOException cause) {
-    return Failure.plain(
-        Failure.UNAVAILABLE,
+  private CliFailure unreachable(IOException cause) {
+    return CliFailure.plain(
+        CliFailure.UNAVAILABLE,
         """
         Error: unable to perform an operation on node '%s': %s
 

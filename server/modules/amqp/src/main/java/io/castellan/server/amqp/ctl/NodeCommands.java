@@ -89,14 +89,14 @@ final class NodeCommands {
     if (!CliContext.await(timeoutMs, () -> !s.client().status().path("booting").asBoolean())) {
       throw s.client().timedOut(timeoutMs);
     } else if (!s.client().status().path("running").asBoolean()) {
-      throw Failure.error(Failure.UNAVAILABLE, "rabbit_is_not_running");
+      throw CliFailure.error(CliFailure.UNAVAILABLE, "rabbit_is_not_running");
     }
   }
 
   private static void await(CliContext s) {
     CliArguments args = s.args();
     if (args.has("pid") == (args.size() == 1)) {
-      throw Failure.usage("Give either a pid file or --pid");
+      throw CliFailure.usage("Give either a pid file or --pid");
     }
     long timeoutMs = s.timeoutMs(10);
     if (!args.has("pid")) {
@@ -123,7 +123,7 @@ final class NodeCommands {
             timeoutMs,
             () -> {
               if (!isAlive(pid)) {
-                throw Failure.error(Failure.UNAVAILABLE, "process_not_running");
+                throw CliFailure.error(CliFailure.UNAVAILABLE, "process_not_running");
               }
               JsonNode status = s.client().getIfUp("/node/status");
               return status != null && goal.test(status);
@@ -174,7 +174,8 @@ final class NodeCommands {
     if (pid > 0) {
       awaitExit(s, pid, 0);
     } else if (s.args().size() > 0) {
-      throw Failure.error(Failure.UNAVAILABLE, "Could not read a pid from " + s.args().get(0));
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE, "Could not read a pid from " + s.args().get(0));
     }
   }
 
@@ -182,7 +183,7 @@ final class NodeCommands {
     long pid = s.client().status().path("pid").asLong();
     boolean wait = !s.args().has("no-wait");
     if (wait && !isAlive(pid)) {
-      throw Failure.usage(
+      throw CliFailure.usage(
           "This command can only --wait for shutdown of local nodes. Use --no-wait for "
               + s.node());
     }
@@ -203,8 +204,8 @@ final class NodeCommands {
 
   private static void reset(CliContext s, boolean force) {
     if (s.client().status().path("running").asBoolean()) {
-      throw Failure.plain(
-          Failure.USAGE,
+      throw CliFailure.plain(
+          CliFailure.USAGE,
           "Error: this command requires the 'rabbit' app to be stopped on the target node. Stop it with 'rabbitmqctl stop_app'.");
     }
     s.banner(force ? "Forcefully resetting node %s ..." : "Resetting node %s ...", s.node());
@@ -213,12 +214,13 @@ final class NodeCommands {
 
   private static void join(CliContext s) {
     if (s.args().has("ram") && s.args().has("disc")) {
-      throw Failure.badArgument("The node type must be either disc or ram.");
+      throw CliFailure.badArgument("The node type must be either disc or ram.");
     }
     String other = s.environment().qualify(s.args().get(0));
     s.banner("Clustering node %s with %s", s.node(), other);
     if (other.equals(s.node())) {
-      throw Failure.error(Failure.SOFTWARE, "Error: cannot cluster node with itself: " + other);
+      throw CliFailure.error(
+          CliFailure.SOFTWARE, "Error: cannot cluster node with itself: " + other);
     } else if (s.args().has("ram")) {
       s.banner("Note: --ram is ignored. Every node stores its data on disk");
     }
@@ -270,8 +272,8 @@ final class NodeCommands {
     if (!CliContext.await(
         timeoutMs,
         () -> s.client().get("/node/cluster_status").path("running_nodes").size() >= count)) {
-      throw Failure.error(
-          Failure.SOFTWARE,
+      throw CliFailure.error(
+          CliFailure.SOFTWARE,
           "Error: timed out while waiting. Not enough nodes joined " + s.node() + "'s cluster.");
     }
   }

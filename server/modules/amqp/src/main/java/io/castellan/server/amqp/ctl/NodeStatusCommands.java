@@ -176,7 +176,7 @@ final class NodeStatusCommands {
   }
 
   private static void featureFlags(CliContext s) {
-    Table table = Table.choose(s, "name state", "stability provided_by desc doc_url");
+    CliTable table = CliTable.choose(s, "name state", "stability provided_by desc doc_url");
     s.banner("Listing feature flags ...");
     table.print(s.client().get(api("feature-flags")));
   }

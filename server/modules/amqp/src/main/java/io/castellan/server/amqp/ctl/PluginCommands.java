@@ -5,7 +5,7 @@ import static io.castellan.server.amqp.ctl.CliCommand.plugins;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.json.JsonMappers;
 import java.io.IOException;
@@ -62,7 +62,7 @@ final class PluginCommands {
   private static State state(CliContext s) {
     CliArguments args = s.args();
     if (args.has("online") && args.has("offline")) {
-      throw Failure.badArgument("Cannot set both online and offline");
+      throw CliFailure.badArgument("Cannot set both online and offline");
     }
     JsonNode node = null;
     if (!args.has("offline")) {
@@ -95,7 +95,7 @@ final class PluginCommands {
     try {
       names.removeIf(Pattern.compile(pattern).asPredicate().negate());
     } catch (PatternSyntaxException e) {
-      throw Failure.badArgument("Invalid regular expression: " + e.getDescription());
+      throw CliFailure.badArgument("Invalid regular expression: " + e.getDescription());
     }
     if (args.has("enabled") || args.has("implicitly-enabled")) {
       names.retainAll(args.has("enabled") ? state.enabled() : implied);
@@ -121,13 +121,15 @@ final class PluginCommands {
       String marks = (explicit ? "E" : implied.contains(name) ? "e" : " ") + (running ? "*" : " ");
       String padded = name + " ".repeat(width - name.length());
       lines.add(
-          args.has("minimal") ? name : "[" + marks + "] " + padded + " " + Broker.RABBITMQ_VERSION);
+          args.has("minimal")
+              ? name
+              : "[" + marks + "] " + padded + " " + AmqpBroker.RABBITMQ_VERSION);
       rows.addObject()
           .put(
               "enabled", explicit ? "enabled" : implied.contains(name) ? "implicit" : "not_enabled")
           .put("name", name)
           .put("running", running)
-          .put("version", Broker.RABBITMQ_VERSION);
+          .put("version", AmqpBroker.RABBITMQ_VERSION);
     }
     if (s.isJson() || !lines.isEmpty()) {
       s.result(String.join("\n", lines), json);
@@ -168,8 +170,8 @@ final class PluginCommands {
   private static Collection<String> chosen(CliArguments args, Collection<String> all) {
     if (args.has("all") == (args.size() > 0)) {
       throw args.has("all")
-          ? Failure.badArgument("Cannot set both --all and a list of plugins")
-          : Failure.usage("not enough arguments.");
+          ? CliFailure.badArgument("Cannot set both --all and a list of plugins")
+          : CliFailure.usage("not enough arguments.");
     }
     return args.has("all") ? all : args.values();
   }
@@ -185,7 +187,7 @@ final class PluginCommands {
             .map(Plugins::whyUnsupported)
             .toList();
     if (!problems.isEmpty()) {
-      throw Failure.error(Failure.SOFTWARE, String.join("\n", problems));
+      throw CliFailure.error(CliFailure.SOFTWARE, String.join("\n", problems));
     }
   }
 
@@ -229,14 +231,14 @@ final class PluginCommands {
   private static void write(CliContext s, State state, Set<String> next) {
     Path file = state.file();
     if (!Plugins.read(file).equals(state.enabled())) {
-      throw Failure.error(
-          Failure.CONFIG,
+      throw CliFailure.error(
+          CliFailure.CONFIG,
           file + " is not the file that " + s.node() + " reads. Run this command on its host");
     }
     try {
       Plugins.write(file, next);
     } catch (IOException e) {
-      throw Failure.error(Failure.SOFTWARE, "Cannot write " + file + ": " + e);
+      throw CliFailure.error(CliFailure.SOFTWARE, "Cannot write " + file + ": " + e);
     }
   }
 
@@ -253,8 +255,8 @@ final class PluginCommands {
     enabled.retainAll(supported());
     List<String> missing = names.stream().filter(name -> !enabled.contains(name)).toList();
     if (!missing.isEmpty()) {
-      throw Failure.error(
-          Failure.UNAVAILABLE,
+      throw CliFailure.error(
+          CliFailure.UNAVAILABLE,
           "%s not enabled on node %s. Enabled plugins and dependencies: %s"
               .formatted(subject(missing), s.node(), String.join(", ", enabled)));
     }

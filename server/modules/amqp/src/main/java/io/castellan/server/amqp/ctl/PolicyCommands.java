@@ -112,7 +112,7 @@ final class PolicyCommands {
 
   private static void list(CliContext s, String collection, String noun) {
     s.banner("Listing %s for vhost \"%s\" ...", noun, s.args().vhost());
-    new Table(s, "vhost name pattern apply-to definition priority")
+    new CliTable(s, "vhost name pattern apply-to definition priority")
         .print(s.client().get(api(collection, s.existingVhost())));
   }
 
@@ -144,7 +144,7 @@ final class PolicyCommands {
         rows.add(parameter);
       }
     }
-    new Table(s, "component name value").print(rows);
+    new CliTable(s, "component name value").print(rows);
   }
 
   private static void setGlobal(CliContext s) {
@@ -160,7 +160,7 @@ final class PolicyCommands {
 
   private static void listGlobal(CliContext s) {
     s.banner("Listing global runtime parameters ...");
-    new Table(s, "name value").print(s.client().get(api("global-parameters")));
+    new CliTable(s, "name value").print(s.client().get(api("global-parameters")));
   }
 
   private static void setVhostLimits(CliContext s) {
@@ -177,7 +177,7 @@ final class PolicyCommands {
   private static void setUserLimits(CliContext s) {
     String user = s.args().get(0);
     s.banner("Setting user limits to \"%s\" for user \"%s\" ...", s.args().get(1), user);
-    s.user(user, Failure.UNAVAILABLE);
+    s.user(user, CliFailure.UNAVAILABLE);
     for (var limit : limits(s.args().get(1)).properties()) {
       putValue(s, api(USER_LIMITS, user, limit.getKey()), limit.getValue());
     }
@@ -189,7 +189,7 @@ final class PolicyCommands {
     boolean all = limit.equals("all");
     s.banner(
         "Clearing %s for user \"%s\" ...", all ? "all limits" : '"' + limit + "\" limit", user);
-    s.user(user, Failure.UNAVAILABLE);
+    s.user(user, CliFailure.UNAVAILABLE);
     for (String name : all ? List.of("max-connections", "max-channels") : List.of(limit)) {
       s.client().delete(api(USER_LIMITS, user, name));
     }
@@ -207,14 +207,14 @@ final class PolicyCommands {
       }
     }
     if (global) {
-      new Table(s, kind + " limits").print(rows);
+      new CliTable(s, kind + " limits").print(rows);
     }
   }
 
   private static JsonNode limits(String text) {
     JsonNode limits = CliJson.parse(text);
     if (!limits.isObject()) {
-      throw Failure.error(Failure.UNAVAILABLE, "The limits must be a JSON object");
+      throw CliFailure.error(CliFailure.UNAVAILABLE, "The limits must be a JSON object");
     }
     return limits;
   }
@@ -225,7 +225,7 @@ final class PolicyCommands {
 
   private static void remove(CliContext s, String path) {
     if (!s.client().delete(path)) {
-      throw Failure.error(Failure.UNAVAILABLE, "Parameter does not exist");
+      throw CliFailure.error(CliFailure.UNAVAILABLE, "Parameter does not exist");
     }
   }
 }

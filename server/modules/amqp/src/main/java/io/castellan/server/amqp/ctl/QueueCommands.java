@@ -47,7 +47,7 @@ final class QueueCommands {
 
   private static void listQueues(CliContext s) {
     CliArguments args = s.args();
-    Table table = Table.choose(s, "name messages", QUEUE_COLUMNS);
+    CliTable table = CliTable.choose(s, "name messages", QUEUE_COLUMNS);
     s.banner("Timeout: %s seconds ...", s.timeoutMs(60) / 1000.0);
     s.banner("Listing queues for vhost %s ...", args.vhost());
     String columns =
@@ -76,14 +76,15 @@ final class QueueCommands {
   }
 
   private static void listExchanges(CliContext s) {
-    Table table = Table.choose(s, "name type", "durable auto_delete internal arguments policy");
+    CliTable table =
+        CliTable.choose(s, "name type", "durable auto_delete internal arguments policy");
     s.banner("Listing exchanges for vhost %s ...", s.args().vhost());
     table.print(inVhost(s, "exchanges", ""));
   }
 
   private static void listBindings(CliContext s) {
-    Table table =
-        Table.choose(
+    CliTable table =
+        CliTable.choose(
             s,
             "source_name source_kind destination_name destination_kind routing_key arguments",
             "");
@@ -109,8 +110,8 @@ final class QueueCommands {
     CliArguments args = s.args();
     s.banner("Purging queue '%s' in vhost '%s' ...", args.get(0), args.vhost());
     if (!s.client().delete(api("queues", args.vhost(), args.get(0), "contents"))) {
-      throw Failure.plain(
-          Failure.DATA_ERROR, "Object (queue, stream, exchange, etc) was not found");
+      throw CliFailure.plain(
+          CliFailure.DATA_ERROR, "Object (queue, stream, exchange, etc) was not found");
     }
   }
 
@@ -129,7 +130,7 @@ final class QueueCommands {
     JsonNode queue = s.client().find(path);
     if (queue == null
         || !s.client().delete(path + "?if-empty=" + ifEmpty + "&if-unused=" + ifUnused)) {
-      throw Failure.error(Failure.USAGE, "No such queue was found");
+      throw CliFailure.error(CliFailure.USAGE, "No such queue was found");
     }
     s.message(
         "Queue was successfully deleted with %s ready messages",

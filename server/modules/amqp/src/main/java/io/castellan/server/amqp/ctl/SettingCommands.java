@@ -50,7 +50,7 @@ final class SettingCommands {
     boolean absolute = hasKeyword(s.args(), "absolute");
     ObjectNode value = absolute ? bytes(limit) : fraction(limit);
     if (value.path("relative").asDouble() > 1) {
-      throw Failure.badArgument("The threshold should be a fraction between 0.0 and 1.0");
+      throw CliFailure.badArgument("The threshold should be a fraction between 0.0 and 1.0");
     }
     s.banner(
         "Setting memory threshold on %s to %s%s ...", s.node(), limit, absolute ? " bytes" : "");
@@ -70,7 +70,7 @@ final class SettingCommands {
   private static boolean hasKeyword(CliArguments args, String keyword) {
     boolean present = args.get(0).equals(keyword);
     if (present != (args.size() == 2)) {
-      throw Failure.usage(present ? "not enough arguments." : "too many arguments.");
+      throw CliFailure.usage(present ? "not enough arguments." : "too many arguments.");
     }
     return present;
   }
@@ -79,13 +79,13 @@ final class SettingCommands {
     try {
       return JsonMappers.object().put("absolute", NodeEnvironment.parseBytes(size));
     } catch (ConfigException e) {
-      throw Failure.badArgument("Invalid units.");
+      throw CliFailure.badArgument("Invalid units.");
     }
   }
 
   private static ObjectNode fraction(String text) {
     if (!text.matches("\\d{1,9}(\\.\\d+)?([eE]-\\d+)?")) {
-      throw Failure.badArgument(text + " is not a number from 0.0 on");
+      throw CliFailure.badArgument(text + " is not a number from 0.0 on");
     }
     return JsonMappers.object().put("relative", Double.parseDouble(text));
   }
@@ -137,12 +137,12 @@ final class SettingCommands {
         new StringBuilder(
             "This expression is not supported: Castellan does not run Erlang. It knows these:");
     calls().forEach(call -> text.append("\n  ").append(call.form()).append('.'));
-    throw Failure.error(Failure.DATA_ERROR, text.toString());
+    throw CliFailure.error(CliFailure.DATA_ERROR, text.toString());
   }
 
   private static String alarm(CliContext s, String method, String resource) {
     if (!resource.equals("memory") && !resource.equals("disk")) {
-      throw Failure.error(Failure.DATA_ERROR, "The resource must be memory or disk");
+      throw CliFailure.error(CliFailure.DATA_ERROR, "The resource must be memory or disk");
     }
     NodeClient.body(s.client().send(method, api("node/alarms", resource), ""));
     return "ok";

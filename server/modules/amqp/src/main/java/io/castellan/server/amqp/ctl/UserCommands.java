@@ -90,8 +90,8 @@ final class UserCommands {
     String password = s.password(1);
     s.banner("Adding user \"%s\" ...", name);
     if (s.client().find(path) != null) {
-      throw Failure.error(
-          s.isJson() ? Failure.UNAVAILABLE : Failure.SOFTWARE,
+      throw CliFailure.error(
+          s.isJson() ? CliFailure.UNAVAILABLE : CliFailure.SOFTWARE,
           "User \"" + name + "\" already exists");
     }
     String field = s.args().has("pre-hashed-password") ? "password_hash" : "password";
@@ -110,18 +110,18 @@ final class UserCommands {
   private static void changePassword(CliContext s) {
     String password = s.password(1);
     s.banner("Changing password for user \"%s\" ...", s.args().get(0));
-    update(s, JsonMappers.object().put("password", password), Failure.NO_USER);
+    update(s, JsonMappers.object().put("password", password), CliFailure.NO_USER);
   }
 
   private static void clearPassword(CliContext s) {
     s.banner("Clearing password for user \"%s\" ...", s.args().get(0));
-    update(s, JsonMappers.object().put("password_hash", ""), Failure.UNAVAILABLE);
+    update(s, JsonMappers.object().put("password_hash", ""), CliFailure.UNAVAILABLE);
   }
 
   private static void setTags(CliContext s) {
     List<String> tags = s.args().from(1);
     s.banner("Setting tags for user \"%s\" to %s ...", s.args().get(0), tags);
-    update(s, JsonMappers.object().set("tags", CliJson.array(tags)), Failure.NO_USER);
+    update(s, JsonMappers.object().set("tags", CliJson.array(tags)), CliFailure.NO_USER);
   }
 
   /** The API would create a missing user, and always wants the tags. */
@@ -137,8 +137,8 @@ final class UserCommands {
     s.banner("Authenticating user \"%s\" ...", name);
     Response response = s.client().send("POST", api("users", name, "authenticate"), login);
     if (response.status() == 401 || response.status() == NodeClient.NOT_FOUND) {
-      throw Failure.error(
-          Failure.DATA_ERROR,
+      throw CliFailure.error(
+          CliFailure.DATA_ERROR,
           "Error: failed to authenticate user \"%s\"\nuser '%s' - invalid credentials"
               .formatted(name, name));
     }
@@ -149,7 +149,7 @@ final class UserCommands {
   private static void hashPassword(CliContext s) {
     String hashing = "rabbit_password_hashing_" + s.args().option("hashing-algorithm", "sha256");
     if (!Passwords.isKnown(hashing)) {
-      throw Failure.badArgument("The hashing algorithm must be sha256, sha512 or md5");
+      throw CliFailure.badArgument("The hashing algorithm must be sha256, sha512 or md5");
     }
     String password = s.password(0);
     // Scripts skip this line, but it need not repeat the password as RabbitMQ's does.
@@ -161,7 +161,7 @@ final class UserCommands {
     s.banner("Listing users ...");
     JsonNode users = s.client().get(api("users"));
     users.forEach(user -> ((ObjectNode) user).set("user", user.path("name")));
-    new Table(s, "user tags").print(users);
+    new CliTable(s, "user tags").print(users);
   }
 
   private static void setPermissions(CliContext s) {
@@ -188,9 +188,9 @@ final class UserCommands {
   private static void grant(CliContext s, String kind, String vhost, String firstField) {
     CliArguments args = s.args();
     if (s.client().find(api("users", args.get(0))) == null) {
-      throw Failure.error(Failure.NO_USER, "User " + args.get(0) + " does not exist");
+      throw CliFailure.error(CliFailure.NO_USER, "User " + args.get(0) + " does not exist");
     } else if (s.client().find(api("vhosts", vhost)) == null) {
-      throw Failure.error(Failure.UNAVAILABLE, "Virtual host " + vhost + " does not exist");
+      throw CliFailure.error(CliFailure.UNAVAILABLE, "Virtual host " + vhost + " does not exist");
     }
     s.client()
         .put(
@@ -222,18 +222,18 @@ final class UserCommands {
 
   private static void listForVhost(CliContext s, String kind, String columns) {
     s.banner("Listing %s for vhost \"%s\" ...", kind.replace('-', ' '), s.args().vhost());
-    new Table(s, columns).print(s.client().get(api("vhosts", s.existingVhost(), kind)));
+    new CliTable(s, columns).print(s.client().get(api("vhosts", s.existingVhost(), kind)));
   }
 
   private static void listForUser(CliContext s, String kind, String columns) {
     String name = s.args().get(0);
     s.banner("Listing %s for user \"%s\" ...", kind.replace('-', ' '), name);
-    s.user(name, Failure.UNAVAILABLE);
+    s.user(name, CliFailure.UNAVAILABLE);
     JsonNode rows = s.client().get(api("users", name, kind));
     if (kind.equals("permissions")) {
-      new Table(s, columns).print(rows);
+      new CliTable(s, columns).print(rows);
     } else {
-      new Table(s, columns).print(rows, /* withHeader= */ false);
+      new CliTable(s, columns).print(rows, /* withHeader= */ false);
     }
   }
 }

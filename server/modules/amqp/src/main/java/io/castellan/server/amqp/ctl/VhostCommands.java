@@ -71,14 +71,14 @@ final class VhostCommands {
     String name = s.args().get(0);
     s.banner("Deleting vhost \"%s\" ...", name);
     if (!s.client().delete(api("vhosts", name))) {
-      throw Failure.noVhost(name);
+      throw CliFailure.noVhost(name);
     }
   }
 
   private static void updateMetadata(CliContext s) {
     ObjectNode change = metadata(s.args());
     if (change.isEmpty()) {
-      throw Failure.usage("not enough arguments.");
+      throw CliFailure.usage("not enough arguments.");
     }
     s.banner("Updating metadata of vhost \"%s\" ...", s.args().get(0));
     update(s, s.args().get(0), change);
@@ -122,8 +122,8 @@ final class VhostCommands {
   }
 
   private static void list(CliContext s) {
-    Table table =
-        Table.choose(
+    CliTable table =
+        CliTable.choose(
             s,
             "name",
             "tracing description tags default_queue_type cluster_state protected_from_deletion");
@@ -136,7 +136,7 @@ final class VhostCommands {
     String file = s.args().size() == 0 ? "-" : s.args().get(0);
     boolean piped = file.equals("-");
     if (!piped && !Files.exists(Path.of(file))) {
-      throw Failure.badArgument("File " + file + " does not exist");
+      throw CliFailure.badArgument("File " + file + " does not exist");
     }
     s.banner(
         "Importing definitions in JSON from %s ...",
@@ -146,11 +146,11 @@ final class VhostCommands {
       byte[] bytes = piped ? s.in().readAllBytes() : Files.readAllBytes(Path.of(file));
       definitions = decode(bytes);
     } catch (IOException e) {
-      throw Failure.error(Failure.DATA_ERROR, "Cannot read " + file + ": " + e);
+      throw CliFailure.error(CliFailure.DATA_ERROR, "Cannot read " + file + ": " + e);
     }
     Response response = s.client().send("POST", api("definitions"), definitions);
     if (!response.isSuccess()) {
-      throw Failure.error(Failure.DATA_ERROR, NodeClient.reason(response));
+      throw CliFailure.error(CliFailure.DATA_ERROR, NodeClient.reason(response));
     }
     s.message("Successfully imported the definitions.");
   }
@@ -162,7 +162,7 @@ final class VhostCommands {
     for (ConfigFileCharsetDecoder.Line line : ConfigFileCharsetDecoder.of(bytes).lines()) {
       number++;
       if (!line.charset().name().startsWith("UTF")) {
-        throw Failure.error(Failure.DATA_ERROR, "Line " + number + " is not valid UTF-8");
+        throw CliFailure.error(CliFailure.DATA_ERROR, "Line " + number + " is not valid UTF-8");
       }
       text.add(line.text());
     }
@@ -180,13 +180,13 @@ final class VhostCommands {
     try {
       Files.writeString(Path.of(file), CliJson.write(s.client().get(api("definitions"))));
     } catch (IOException e) {
-      throw Failure.error(Failure.DATA_ERROR, "Cannot write " + file + ": " + e);
+      throw CliFailure.error(CliFailure.DATA_ERROR, "Cannot write " + file + ": " + e);
     }
   }
 
   private static void requireJson(CliArguments args) {
     if (!args.option("format", "json").equalsIgnoreCase("json")) {
-      throw Failure.badArgument("Only the format json is supported");
+      throw CliFailure.badArgument("Only the format json is supported");
     }
   }
 }

@@ -42,13 +42,13 @@ final class DefinitionsCopy {
   private final ImportOptions options;
   private final ImportEndpoint source;
   private final ImportEndpoint target;
-  private final Summary summary;
+  private final ImportSummary summary;
 
   /** The users who have permissions in the chosen vhosts. */
   private final Set<String> users = new HashSet<>();
 
   DefinitionsCopy(
-      ImportOptions options, ImportEndpoint source, ImportEndpoint target, Summary summary) {
+      ImportOptions options, ImportEndpoint source, ImportEndpoint target, ImportSummary summary) {
     this.options = options;
     this.source = source;
     this.target = target;
@@ -144,6 +144,6 @@ final class DefinitionsCopy {
         item.has("source")
             ? item.path("source").asText() + "' to '" + item.path("destination").asText()
             : item.path(item.has("name") ? "name" : "user").asText();
-    return Summary.describe(section.kind(), name, item.path("vhost").asText());
+    return ImportSummary.describe(section.kind(), name, item.path("vhost").asText());
   }
 }

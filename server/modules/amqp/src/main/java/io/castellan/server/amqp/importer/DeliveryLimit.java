@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * Keeps a failed import from costing messages of a quorum queue. RabbitMQ drops a message that is
  * returned at its delivery limit, so such a message is published to the queue again instead.
  */
-record DeliveryLimit(ImportEndpoint source, SourceQueue queue, long limit, Summary summary) {
+record DeliveryLimit(ImportEndpoint source, SourceQueue queue, long limit, ImportSummary summary) {
   /** RabbitMQ 4's default. Earlier releases have none. */
   private static final int DEFAULT = 20;
 
-  static DeliveryLimit of(ImportEndpoint source, SourceQueue queue, Summary summary)
+  static DeliveryLimit of(ImportEndpoint source, SourceQueue queue, ImportSummary summary)
       throws IOException {
     ImportApiClient api = new ImportApiClient(source);
     String vhost = HttpTarget.encode(queue.vhost());

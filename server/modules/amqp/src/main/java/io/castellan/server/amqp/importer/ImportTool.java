@@ -21,7 +21,7 @@ public final class ImportTool {
   public static int run(
       List<String> args, Map<String, String> env, PrintStream out, PrintStream err) {
     ImportOptions options = new ImportOptions();
-    Summary summary = new Summary(out);
+    ImportSummary summary = new ImportSummary(out);
     try {
       if (CommandLineParser.parse(options, args).isUsageHelpRequested()) {
         out.print(CommandLineParser.usage(options));

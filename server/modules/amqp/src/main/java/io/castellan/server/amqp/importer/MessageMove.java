@@ -49,7 +49,7 @@ final class MessageMove {
   private final ImportEndpoint source;
   private final ImportEndpoint target;
   private final ImportApiClient targetApi;
-  private final Summary summary;
+  private final ImportSummary summary;
   private final SourceInventory inventory;
   private final Set<SourceQueue> chosen;
   private final Set<SourceQueue> listed = new HashSet<>();
@@ -66,7 +66,8 @@ final class MessageMove {
   private long total;
 
   /** Chooses the queues that exist now, so that definitions which are copied later cover them. */
-  MessageMove(ImportOptions options, ImportEndpoint source, ImportEndpoint target, Summary summary)
+  MessageMove(
+      ImportOptions options, ImportEndpoint source, ImportEndpoint target, ImportSummary summary)
       throws IOException {
     this.options = options;
     this.source = source;

@@ -39,7 +39,7 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
   }
 
   /** Lists the places for messages that {@link #queues} does not cover. */
-  void reportUnseen(Summary summary) throws IOException {
+  void reportUnseen(ImportSummary summary) throws IOException {
     JsonNode tags = api.get("whoami").path("tags");
     if (options.vhosts.isEmpty()
         && !List.of(tags.toString().split("[\",]")).contains("administrator")) {
@@ -52,7 +52,8 @@ record SourceInventory(ImportOptions options, ImportApiClient api) {
           && (item.path("messages_delayed").asLong(UNKNOWN) != 0
               || api.get("nodes?columns=name").size() > 1)) {
         summary.leave(
-            Summary.describe("exchange", item.path("name").asText(), item.path("vhost").asText()),
+            ImportSummary.describe(
+                "exchange", item.path("name").asText(), item.path("vhost").asText()),
             "any messages that it still delays. When they are due, delete it in RabbitMQ and run the import again");
       }
     }

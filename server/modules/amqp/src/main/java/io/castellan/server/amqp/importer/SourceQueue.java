@@ -12,6 +12,6 @@ record SourceQueue(String vhost, String name, String type, boolean exclusive) {
 
   @Override
   public String toString() {
-    return Summary.describe(isStream() ? "stream" : "queue", name, vhost);
+    return ImportSummary.describe(isStream() ? "stream" : "queue", name, vhost);
   }
 }

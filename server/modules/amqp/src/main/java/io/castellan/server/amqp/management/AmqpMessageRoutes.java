@@ -1,15 +1,15 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.connection.ConnectionInfo.Traffic;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
@@ -28,7 +28,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Publishing and reading single messages, for debugging, and moving dead letters back. */
-record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
+record AmqpMessageRoutes(AmqpBroker broker, NodeReporter reporter) {
   /** A response ends after this many messages, or bytes of them. */
   private static final int MAX_MESSAGES = 10_000;
 
@@ -38,7 +38,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
   /** What the default frame holds, with room for the headers that the server adds. */
   private static final int MAX_PROPERTY_BYTES = 120 << 10;
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("POST exchanges/{vhost}/{name}/publish", MEMBER, this::publish);
     routes.add("POST queues/{vhost}/{name}/get", MEMBER, request -> withRoom(request, this::get));
     routes.add("GET queues/{vhost}/{name}/peek", MEMBER, request -> withRoom(request, this::peek));
@@ -47,7 +47,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
   }
 
   private ManagementResponse publish(ManagementRequest request) {
-    Access access = request.access();
+    VhostAccess access = request.access();
     String exchange = ExchangeRoutes.name(request.path("name"));
     if (broker.definitions().exchange(access.vhost(), exchange) == null) {
       throw ApiException.missing("exchange_not_found");
@@ -56,7 +56,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
     try {
       Message message = MessageJson.parse(exchange, request.body());
       check(access, message);
-      routed = Await.result(broker.call(worker -> publish(worker, access, message)));
+      routed = BlockingWait.result(broker.call(worker -> publish(worker, access, message)));
     } catch (AmqpException e) {
       throw ApiException.badRequest(e.code().code() + " " + e.getMessage());
     }
@@ -66,7 +66,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
     return ManagementResponse.ok(ManagementJson.object("routed", routed));
   }
 
-  private void check(Access access, Message message) {
+  private void check(VhostAccess access, Message message) {
     checkNotBlocked();
     String userId = message.parseProperties().userId();
     long maxSize = broker.sizeLimit().bytes();
@@ -101,10 +101,11 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
   }
 
   /** Completes, once the message is stored, with whether it was routed. */
-  private CompletableFuture<Boolean> publish(Worker worker, Access access, Message message) {
+  private CompletableFuture<Boolean> publish(
+      BrokerWorker worker, VhostAccess access, Message message) {
     ExchangeRouter.Table table = worker.target(access, message.exchange());
     Stream.concat(Stream.of(message.routingKey()), message.otherKeys().stream())
-        .forEach(key -> access.checkTopic(Access.Right.WRITE, table.exchange(), key));
+        .forEach(key -> access.checkTopic(VhostAccess.Right.WRITE, table.exchange(), key));
     if (message.exchange().isEmpty() && DirectReplies.isName(message.routingKey())) {
       return broker.directReplies().send(access.vhost(), message.routingKey(), message);
     }
@@ -128,13 +129,13 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
       throw ApiException.missing("queue_not_found");
     }
     try {
-      request.access().checkQueue(Access.Right.READ, queue.name());
-      broker.bridge().check(request.access(), Access.Right.READ, queue);
+      request.access().checkQueue(VhostAccess.Right.READ, queue.name());
+      broker.bridge().check(request.access(), VhostAccess.Right.READ, queue);
     } catch (AmqpException e) {
       throw ApiException.notAuthorised(e.replyText());
     }
     ExclusiveQueues connection = request.caller().connection(broker);
-    return Await.result(
+    return BlockingWait.result(
         broker.call(
             worker ->
                 completedFuture(worker.topology().queue(queue.vhost(), queue.name(), connection))));
@@ -145,7 +146,8 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
       ManagementRequest request, BiFunction<ManagementRequest, Queue, ManagementResponse> handler) {
     Queue queue = readable(request);
     try (Lease lease = broker.memory().responses.lease(MAX_BYTES + broker.sizeLimit().bytes())) {
-      Await.result(lease.granted().copy().completeOnTimeout(null, ROOM_SECONDS, TimeUnit.SECONDS));
+      BlockingWait.result(
+          lease.granted().copy().completeOnTimeout(null, ROOM_SECONDS, TimeUnit.SECONDS));
       if (!lease.isGranted()) {
         throw ApiException.unavailable("Other requests for messages hold the memory. Try again");
       }
@@ -154,7 +156,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
   }
 
   private ManagementResponse get(ManagementRequest request, Queue queue) {
-    Fields body = request.body().require("ackmode", "count", "encoding");
+    JsonFields body = request.body().require("ackmode", "count", "encoding");
     Outcome outcome =
         switch (body.text("ackmode")) {
           case "ack_requeue_true", "reject_requeue_true" -> Outcome.REQUEUE;
@@ -217,9 +219,10 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
     int count = Math.min(MAX_MESSAGES, request.number("count", 1));
     int truncate = request.number("truncate", Integer.MAX_VALUE);
     List<Message> messages =
-        Await.result(broker.call(worker -> worker.queues(queue).peek(queue, count)));
+        BlockingWait.result(broker.call(worker -> worker.queues(queue).peek(queue, count)));
     long ready =
-        Await.result(broker.call(worker -> worker.queues(queue).stats(queue, false))).ready();
+        BlockingWait.result(broker.call(worker -> worker.queues(queue).stats(queue, false)))
+            .ready();
     List<StreamedJson> rendered =
         IntStream.range(0, messages.size())
             .mapToObj(
@@ -241,7 +244,7 @@ record AmqpMessageRoutes(Broker broker, NodeReporter reporter) {
   }
 
   private ManagementResponse redrive(ManagementRequest request, Queue queue) {
-    request.access().checkExchange(Access.Right.WRITE, "");
+    request.access().checkExchange(VhostAccess.Right.WRITE, "");
     checkNotBlocked();
     long count = request.body().number("count", Long.MAX_VALUE);
     try (MessageFetcher getter = new MessageFetcher(broker, queue)) {

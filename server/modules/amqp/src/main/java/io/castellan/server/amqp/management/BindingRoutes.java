@@ -1,13 +1,13 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.amqp.protocol.FieldTable;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Exchange;
@@ -24,11 +24,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Bindings, including the one from the default exchange to each queue. */
-record BindingRoutes(Broker broker) {
+record BindingRoutes(AmqpBroker broker) {
   private static final String PAIR = "bindings/{vhost}/e/{source}/{type}/{destination}";
   private static final int HASH_BYTES = 6;
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add(
         "GET bindings bindings/{vhost}",
         MEMBER,
@@ -88,7 +88,7 @@ record BindingRoutes(Broker broker) {
   }
 
   /** Returns a binding between the path's source and destination. */
-  private static Binding parse(ManagementRequest request, Fields fields) {
+  private static Binding parse(ManagementRequest request, JsonFields fields) {
     boolean toQueue = request.path("type").equals("q");
     if (!toQueue && !request.path("type").equals("e")) {
       throw ApiException.notFound();
@@ -106,7 +106,7 @@ record BindingRoutes(Broker broker) {
   }
 
   private Stream<Binding> between(ManagementRequest request) {
-    Binding ends = parse(request, Fields.EMPTY);
+    Binding ends = parse(request, JsonFields.EMPTY);
     return to(ends.destinationKey()).filter(binding -> binding.source().equals(ends.source()));
   }
 
@@ -140,9 +140,10 @@ record BindingRoutes(Broker broker) {
   }
 
   private void bind(ManagementRequest request, Binding binding, boolean add) {
-    Access access = request.access();
+    VhostAccess access = request.access();
     ExclusiveQueues connection = request.caller().connection(broker);
-    Await.result(broker.call(worker -> worker.topology().bind(access, binding, add, connection)));
+    BlockingWait.result(
+        broker.call(worker -> worker.topology().bind(access, binding, add, connection)));
   }
 
   /**

@@ -1,7 +1,7 @@
 package io.castellan.server.amqp.management;
 
 import io.castellan.amqp.protocol.AmqpException;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.Parameter;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -24,7 +24,7 @@ final class BootDefinitions {
 
   private BootDefinitions() {}
 
-  static void load(Broker broker) throws IOException {
+  static void load(AmqpBroker broker) throws IOException {
     List<Path> files = new ArrayList<>();
     for (Path path : broker.config().definitions()) {
       files.addAll(Files.isDirectory(path) ? list(path) : List.of(path));
@@ -46,7 +46,7 @@ final class BootDefinitions {
       }
     }
     if (hash != null) {
-      Changes.put(broker, hash);
+      DefinitionWriter.put(broker, hash);
     }
   }
 

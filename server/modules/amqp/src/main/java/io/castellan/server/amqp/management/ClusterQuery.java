@@ -2,7 +2,7 @@ package io.castellan.server.amqp.management;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.connection.ConnectionInfo;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
@@ -34,12 +34,12 @@ final class ClusterQuery {
 
   private static final long RETRY_MS = 100;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
 
   /** Keeps the cluster's counters from falling while a member is silent. */
   private final Map<Member, StatTotals.Rows> lastCounts = new ConcurrentHashMap<>();
 
-  ClusterQuery(Broker broker) {
+  ClusterQuery(AmqpBroker broker) {
     this.broker = broker;
   }
 
@@ -75,14 +75,15 @@ final class ClusterQuery {
   /**
    * Returns the broker that reports a queue, or -1. Any node can count a stream, so the first does.
    */
-  static int owner(Broker broker, Queue queue) {
+  static int owner(AmqpBroker broker, Queue queue) {
     return queue.type() == QueueType.STREAM
         ? broker.members().running().stream().mapToInt(Member::brokerId).findFirst().orElse(-1)
         : Shards.leader(broker.cluster(), queue.shard());
   }
 
   /** Returns one queue's counts, unless it is unavailable. */
-  static CompletableFuture<Optional<QueueStats>> stats(Broker broker, Queue queue, long timeoutMs) {
+  static CompletableFuture<Optional<QueueStats>> stats(
+      AmqpBroker broker, Queue queue, long timeoutMs) {
     return optional(broker.call(worker -> worker.queues(queue).stats(queue, false)), timeoutMs);
   }
 

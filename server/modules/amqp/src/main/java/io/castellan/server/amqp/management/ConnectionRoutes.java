@@ -1,11 +1,11 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ANYONE;
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
-import static io.castellan.server.amqp.management.Routes.Guard.VIEWER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ANYONE;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.VIEWER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.connection.ConnectionInfo;
 import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
 import io.castellan.server.amqp.connection.ConnectionInfo.ConsumerInfo;
@@ -25,7 +25,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Connections, channels and consumers. Without the tag monitoring, users see only their own. */
-record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
+record ConnectionRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
   private static final Logger log = LoggerFactory.getLogger(ConnectionRoutes.class);
 
   private record Channel(ConnectionInfo connection, ChannelInfo info) {
@@ -40,7 +40,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
 
   record Subscriber(Channel channel, ConsumerInfo info) {
     /** Renders the consumer, given the ids of the single active consumers. */
-    ObjectNode render(Broker broker, Set<Long> active) {
+    ObjectNode render(AmqpBroker broker, Set<Long> active) {
       ConnectionInfo connection = channel.connection;
       Queue queue = broker.definitions().queue(connection.vhost(), info.queue());
       QueueSettings settings =
@@ -92,7 +92,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
     }
   }
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add(
         "GET connections vhosts/{vhost}/connections",
         VIEWER,
@@ -124,7 +124,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
   }
 
   private List<ConnectionInfo> ask(ManagementRequest request, String user) {
-    return Await.result(
+    return BlockingWait.result(
         survey.connections(
             new NodeReporter.Filter(request.has("vhost") ? request.vhost() : "", user, "")));
   }
@@ -135,7 +135,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
 
   private ConnectionInfo find(ManagementRequest request, String name) {
     ConnectionInfo connection =
-        Await.result(survey.connections(new NodeReporter.Filter("", "", name))).stream()
+        BlockingWait.result(survey.connections(new NodeReporter.Filter("", "", name))).stream()
             .filter(found -> found.name().equals(name))
             .findAny()
             .orElseThrow(ApiException::notFound);
@@ -170,7 +170,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
     String reason =
         Objects.requireNonNullElse(request.header("X-Reason"), "Closed via management plugin");
     int closed =
-        Await.result(survey.ask(NodeReporter.CLOSE, new NodeReporter.Close(filter, reason)))
+        BlockingWait.result(survey.ask(NodeReporter.CLOSE, new NodeReporter.Close(filter, reason)))
             .values()
             .stream()
             .mapToInt(Integer::intValue)
@@ -284,7 +284,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
             .filter(found -> found.name().equals(name))
             .findAny()
             .orElseThrow(ApiException::notFound);
-    Set<Long> active = Await.result(survey.activeConsumers());
+    Set<Long> active = BlockingWait.result(survey.activeConsumers());
     ObjectNode json = render(channel, new Rates(history, request, true));
     return Listing.one(
         request,
@@ -352,7 +352,7 @@ record ConnectionRoutes(Broker broker, ClusterQuery survey, StatHistory history)
 
   private ManagementResponse listConsumers(ManagementRequest request) {
     Predicate<String> scope = request.scope();
-    Set<Long> active = Await.result(survey.activeConsumers());
+    Set<Long> active = BlockingWait.result(survey.activeConsumers());
     List<ConnectionInfo> connections =
         ask(request, "").stream().filter(connection -> scope.test(connection.vhost())).toList();
     return Listing.of(

@@ -1,7 +1,7 @@
 package io.castellan.server.amqp.management;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Parameter;
@@ -20,9 +20,9 @@ import java.util.function.UnaryOperator;
 final class DefinitionExporter {
   private DefinitionExporter() {}
 
-  static ManagementResponse export(Broker broker, ManagementRequest request) {
+  static ManagementResponse export(AmqpBroker broker, ManagementRequest request) {
     Definitions definitions = broker.definitions();
-    String version = Broker.RABBITMQ_VERSION;
+    String version = AmqpBroker.RABBITMQ_VERSION;
     ObjectNode head =
         ManagementJson.object(
             "rabbit_version",

@@ -6,10 +6,10 @@ import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Bridge;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.TopicBridge;
 import io.castellan.server.amqp.broker.Topology;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
@@ -53,9 +53,9 @@ final class DefinitionImporter {
   /** Lets one file at a time be in memory as a tree. */
   private static final Semaphore TURN = new Semaphore(1);
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Definitions definitions;
-  private final Fields file;
+  private final JsonFields file;
 
   /** The vhost of all entries, or null if each names its own. */
   private final @Nullable String target;
@@ -65,14 +65,14 @@ final class DefinitionImporter {
   /** Each phase depends on the earlier ones. */
   private final List<List<Supplier<CompletableFuture<?>>>> phases = new ArrayList<>();
 
-  private DefinitionImporter(Broker broker, Fields file, @Nullable String target) {
+  private DefinitionImporter(AmqpBroker broker, JsonFields file, @Nullable String target) {
     this.broker = broker;
     this.definitions = broker.definitions();
     this.file = file;
     this.target = target;
   }
 
-  static ManagementResponse post(Broker broker, ManagementRequest request) {
+  static ManagementResponse post(AmqpBroker broker, ManagementRequest request) {
     String vhost = request.has("vhost") ? request.vhost() : null;
     TURN.acquireUninterruptibly();
     try {
@@ -109,12 +109,12 @@ final class DefinitionImporter {
     return Arrays.copyOfRange(request.bytes(), start + 4, end);
   }
 
-  static void run(Broker broker, byte[] text, @Nullable String target) throws IOException {
+  static void run(AmqpBroker broker, byte[] text, @Nullable String target) throws IOException {
     JsonNode json = ManagementJson.parseLarge(text);
     if (!json.isObject()) {
       throw new IOException(json.isMissingNode() ? "it is empty" : "it is not a JSON object");
     }
-    DefinitionImporter importer = new DefinitionImporter(broker, new Fields(json), target);
+    DefinitionImporter importer = new DefinitionImporter(broker, new JsonFields(json), target);
     importer.plan();
     importer.phases.forEach(DefinitionImporter::apply);
   }
@@ -123,11 +123,11 @@ final class DefinitionImporter {
     Deque<CompletableFuture<?>> inFlight = new ArrayDeque<>();
     for (Supplier<CompletableFuture<?>> change : phase) {
       if (inFlight.size() == WINDOW) {
-        Await.result(inFlight.remove());
+        BlockingWait.result(inFlight.remove());
       }
       inFlight.add(change.get());
     }
-    inFlight.forEach(Await::result);
+    inFlight.forEach(BlockingWait::result);
   }
 
   private void plan() {
@@ -147,9 +147,9 @@ final class DefinitionImporter {
     phase("parameters", this::addParameter);
   }
 
-  private void phase(String list, Consumer<Fields> planner) {
+  private void phase(String list, Consumer<JsonFields> planner) {
     phases.add(new ArrayList<>());
-    for (Fields entry : file.objects(list)) {
+    for (JsonFields entry : file.objects(list)) {
       try {
         planner.accept(target == null ? entry : entry.with("vhost", target));
       } catch (AmqpException e) {
@@ -192,8 +192,8 @@ final class DefinitionImporter {
     }
   }
 
-  private void addUser(Fields entry) {
-    Fields tagged =
+  private void addUser(JsonFields entry) {
+    JsonFields tagged =
         entry.has("tags") || entry.has("administrator") ? entry : entry.with("tags", "");
     // Before 3.6, every hash was MD5, and an export did not say so.
     String version = file.get("rabbitmq_version").asText(file.get("rabbit_version").asText());
@@ -205,9 +205,9 @@ final class DefinitionImporter {
   }
 
   /** The metadata wins over the fields beside it, and is the only place for the queue type. */
-  private void addVhost(Fields entry) {
-    Fields metadata = entry.object("metadata");
-    Fields merged =
+  private void addVhost(JsonFields entry) {
+    JsonFields metadata = entry.object("metadata");
+    JsonFields merged =
         entry
             .with("description", metadata.text("description", entry.text("description", "")))
             .with("tags", String.join(",", (metadata.has("tags") ? metadata : entry).tags("tags")))
@@ -242,7 +242,7 @@ final class DefinitionImporter {
                                 .toArray(CompletableFuture<?>[]::new))));
   }
 
-  private void addParameter(Fields entry) {
+  private void addParameter(JsonFields entry) {
     DefinitionParser.parameter(entry).forEach(this::put);
     if (entry.text("component").equals(DefinitionViews.LIMITS)) {
       // The value replaces all of the vhost's limits.
@@ -255,7 +255,7 @@ final class DefinitionImporter {
     }
   }
 
-  private void addGlobal(Fields entry) {
+  private void addGlobal(JsonFields entry) {
     Parameter parameter = DefinitionParser.globalParameter(entry);
     if (!List.of(Parameter.CLUSTER_ID, BootDefinitions.HASH).contains(parameter.name())) {
       put(parameter);
@@ -266,7 +266,7 @@ final class DefinitionImporter {
     return name.isEmpty() || name.startsWith("amq.");
   }
 
-  private void addExchange(Fields entry) {
+  private void addExchange(JsonFields entry) {
     if (isBuiltIn(entry.text("name"))) {
       return;
     }
@@ -282,7 +282,7 @@ final class DefinitionImporter {
     }
   }
 
-  private void addQueue(Fields entry) {
+  private void addQueue(JsonFields entry) {
     String vhost = entry.text("vhost");
     Topology.Declaration declaration = DefinitionParser.queue(entry.withDefault("durable", "true"));
     checkVhost(vhost);
@@ -316,7 +316,7 @@ final class DefinitionImporter {
               ShardId.NONE);
       Arguments.check(queue);
       // The file's order decides which queue creates a topic, and which finds it.
-      boolean namesTopic = queue.arguments().get(Bridge.TOPIC_ARGUMENT) != null;
+      boolean namesTopic = queue.arguments().get(TopicBridge.TOPIC_ARGUMENT) != null;
       if (namesTopic) {
         phases.add(new ArrayList<>());
       }
@@ -331,7 +331,7 @@ final class DefinitionImporter {
     }
   }
 
-  private void addBinding(Fields entry) {
+  private void addBinding(JsonFields entry) {
     Binding binding = DefinitionParser.binding(entry);
     String vhost = binding.vhost();
     checkVhost(vhost);
@@ -353,7 +353,7 @@ final class DefinitionImporter {
     step(() -> broker.call(worker -> worker.topology().bind(access(vhost), binding, true, null)));
   }
 
-  private Access access(String vhost) {
-    return Access.internal(definitions, vhost);
+  private VhostAccess access(String vhost) {
+    return VhostAccess.internal(definitions, vhost);
   }
 }

@@ -35,7 +35,7 @@ final class DefinitionParser {
 
   private DefinitionParser() {}
 
-  private static String name(Fields fields, String field) {
+  private static String name(JsonFields fields, String field) {
     String name = fields.name(field);
     if (name.isEmpty()) {
       throw ApiException.badRequest(field + " should not be empty");
@@ -43,9 +43,9 @@ final class DefinitionParser {
     return name;
   }
 
-  static Vhost vhost(Fields fields, @Nullable Vhost current) {
+  static Vhost vhost(JsonFields fields, @Nullable Vhost current) {
     // RabbitMQ ignores the metadata in a PUT, but programs for release 0.3 rely on it.
-    Function<String, Fields> source =
+    Function<String, JsonFields> source =
         field -> fields.has(field) ? fields : fields.object("metadata");
     String type =
         source
@@ -70,7 +70,7 @@ final class DefinitionParser {
   /**
    * Reads a user. Without a password or a hash, it has the password of {@code current}, or none.
    */
-  static User user(Fields fields, @Nullable User current, String defaultHashing) {
+  static User user(JsonFields fields, @Nullable User current, String defaultHashing) {
     if (!fields.has("tags") && !fields.has("administrator")) {
       throw ApiException.badRequest("tags_not_present");
     } else if (fields.has("password") && fields.has("password_hash")) {
@@ -95,10 +95,10 @@ final class DefinitionParser {
   }
 
   /** Reads the limits, and the permissions by vhost, that a user's own entry may have. */
-  static List<Definition> userRules(Fields fields) {
+  static List<Definition> userRules(JsonFields fields) {
     String user = name(fields, "name");
     List<Definition> rules = new ArrayList<>(limits("", user, fields.object("limits")));
-    Fields vhosts = fields.object("permissions");
+    JsonFields vhosts = fields.object("permissions");
     vhosts
         .json()
         .fieldNames()
@@ -117,7 +117,7 @@ final class DefinitionParser {
     }
   }
 
-  static Permission permission(Fields fields) {
+  static Permission permission(JsonFields fields) {
     fields.require("configure", "write", "read");
     return new Permission(
         name(fields, "vhost"),
@@ -127,7 +127,7 @@ final class DefinitionParser {
         regex(fields, "read"));
   }
 
-  static TopicPermission topicPermission(Fields fields) {
+  static TopicPermission topicPermission(JsonFields fields) {
     fields.require("exchange", "write", "read");
     return new TopicPermission(
         name(fields, "vhost"),
@@ -137,7 +137,7 @@ final class DefinitionParser {
         regex(fields, "read"));
   }
 
-  private static String regex(Fields fields, String field) {
+  private static String regex(JsonFields fields, String field) {
     String regex = fields.text(field);
     if (!NamePattern.isValid(regex)) {
       throw ApiException.badRequest(List.of("invalid_regexp", regex));
@@ -145,7 +145,7 @@ final class DefinitionParser {
     return regex;
   }
 
-  static Policy policy(Fields fields, boolean operator) {
+  static Policy policy(JsonFields fields, boolean operator) {
     fields.require("pattern", "definition");
     String pattern = fields.text("pattern");
     String target = fields.text("apply-to", "all");
@@ -189,7 +189,7 @@ final class DefinitionParser {
     return new Limit(vhost, user, name, value.longValue());
   }
 
-  static List<Definition> limits(String vhost, String user, Fields limits) {
+  static List<Definition> limits(String vhost, String user, JsonFields limits) {
     return limits
         .json()
         .propertyStream()
@@ -198,7 +198,7 @@ final class DefinitionParser {
   }
 
   /** Reads a vhost's parameter, which is how RabbitMQ stores limits and operator policies. */
-  static List<Definition> parameter(Fields fields) {
+  static List<Definition> parameter(JsonFields fields) {
     String component = fields.require("value").text("component");
     return switch (component) {
       case DefinitionViews.LIMITS -> limits(name(fields, "vhost"), "", fields.object("value"));
@@ -219,7 +219,7 @@ final class DefinitionParser {
     };
   }
 
-  static Parameter globalParameter(Fields fields) {
+  static Parameter globalParameter(JsonFields fields) {
     String name = name(fields.require("value"), "name");
     if (name.equals(DefinitionViews.CLUSTER_NAME) && !fields.get("value").isTextual()) {
       throw ApiException.badRequest("cluster_name should be a string");
@@ -227,8 +227,8 @@ final class DefinitionParser {
     return new Parameter("", "", name, fields.get("value").toString());
   }
 
-  static Exchange exchange(Fields fields) {
-    String name = Topology.strip(Fields.shortString("exchange", fields.text("name")));
+  static Exchange exchange(JsonFields fields) {
+    String name = Topology.strip(JsonFields.shortString("exchange", fields.text("name")));
     String type = fields.text("type", "direct");
     if (!Exchange.TYPES.contains(type)) {
       throw ApiException.badRequest("invalid exchange type '" + type + "'");
@@ -244,7 +244,7 @@ final class DefinitionParser {
   }
 
   /** Reads a PUT, in which a durable queue may have its type in a field. RabbitMQ ignores that. */
-  static Topology.Declaration typedQueue(Fields fields) {
+  static Topology.Declaration typedQueue(JsonFields fields) {
     Topology.Declaration queue = queue(fields);
     if (!queue.durable() || !fields.has("type") || queue.arguments().get("x-queue-type") != null) {
       return queue;
@@ -257,8 +257,8 @@ final class DefinitionParser {
         queue.arguments().with("x-queue-type", FieldValue.of(fields.text("type"))));
   }
 
-  static Topology.Declaration queue(Fields fields) {
-    String name = Topology.strip(Fields.shortString("queue", fields.text("name")));
+  static Topology.Declaration queue(JsonFields fields) {
+    String name = Topology.strip(JsonFields.shortString("queue", fields.text("name")));
     if (name.isEmpty()) {
       throw ApiException.badRequest("name should not be empty");
     }
@@ -271,12 +271,12 @@ final class DefinitionParser {
         name, fields.flag("durable", false), false, fields.flag("auto_delete", false), arguments);
   }
 
-  static Binding binding(Fields fields) {
+  static Binding binding(JsonFields fields) {
     String type = fields.text("destination_type");
     if (!type.equals("queue") && !type.equals("exchange")) {
       throw ApiException.badRequest("destination_type should be queue or exchange");
     }
-    String key = Fields.shortString("routing_key", fields.text("routing_key", ""));
+    String key = JsonFields.shortString("routing_key", fields.text("routing_key", ""));
     return new Binding(
         fields.text("vhost"),
         fields.name("source"),

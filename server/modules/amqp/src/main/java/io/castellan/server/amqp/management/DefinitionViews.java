@@ -4,7 +4,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.Binding;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Limit;
@@ -31,7 +31,7 @@ final class DefinitionViews {
 
   private DefinitionViews() {}
 
-  static ObjectNode vhost(Broker broker, Vhost vhost) {
+  static ObjectNode vhost(AmqpBroker broker, Vhost vhost) {
     String type =
         vhost.defaultQueueType().isEmpty()
             ? broker.config().defaultQueueType()
@@ -155,7 +155,7 @@ final class DefinitionViews {
         "value", value, "vhost", vhost, "component", component, "name", name);
   }
 
-  static Stream<ObjectNode> globalParameters(Broker broker) {
+  static Stream<ObjectNode> globalParameters(AmqpBroker broker) {
     Map<String, JsonNode> all =
         new TreeMap<>(Map.of(CLUSTER_NAME, ManagementJson.of(broker.clusterName())));
     broker

@@ -1,10 +1,10 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Policy;
 import io.castellan.server.amqp.definition.Policies;
@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /** Exchanges. */
-record ExchangeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
-  void addTo(Routes routes) {
+record ExchangeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
+  void addTo(ManagementRoutes routes) {
     routes.add(
         "GET exchanges exchanges/{vhost}",
         MEMBER,
@@ -42,7 +42,8 @@ record ExchangeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   }
 
   private Function<Exchange, ObjectNode> renderer(ManagementRequest request, boolean single) {
-    StatTotals tally = request.isSet("disable_stats") ? null : Await.result(survey.counts(false));
+    StatTotals tally =
+        request.isSet("disable_stats") ? null : BlockingWait.result(survey.counts(false));
     Rates rates = new Rates(history, request, single);
     return exchange -> {
       ObjectNode json = DefinitionViews.exchange(exchange);
@@ -59,17 +60,19 @@ record ExchangeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   }
 
   private ManagementResponse put(ManagementRequest request) {
-    Access access = request.access();
+    VhostAccess access = request.access();
     Exchange exchange = DefinitionParser.exchange(request.body());
     return ManagementResponse.put(
-        Await.result(broker.call(worker -> worker.topology().declareExchange(access, exchange))));
+        BlockingWait.result(
+            broker.call(worker -> worker.topology().declareExchange(access, exchange))));
   }
 
   private ManagementResponse delete(ManagementRequest request) {
     String name = find(request).name();
-    Access access = request.access();
+    VhostAccess access = request.access();
     boolean ifUnused = request.isSet("if-unused");
-    Await.result(broker.call(worker -> worker.topology().deleteExchange(access, name, ifUnused)));
+    BlockingWait.result(
+        broker.call(worker -> worker.topology().deleteExchange(access, name, ifUnused)));
     return ManagementResponse.noContent();
   }
 }

@@ -1,12 +1,12 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ANYONE;
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ANYONE;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.catalog.InternalTopic;
-import io.castellan.server.amqp.catalog.Members;
+import io.castellan.server.amqp.catalog.MemberTracker;
 import io.castellan.server.amqp.catalog.PlacedTopics;
 import io.castellan.server.amqp.catalog.core.TopicView;
 import io.castellan.server.amqp.config.AmqpConfig;
@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** The probes. One that fails gets 503. */
-record HealthRoutes(Broker broker, NodeReporter reporter) {
+record HealthRoutes(AmqpBroker broker, NodeReporter reporter) {
   private static final Map<String, ChronoUnit> UNITS =
       Map.of(
           "days",
@@ -51,7 +51,7 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
           "prometheus",
           "http/prometheus");
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("GET aliveness-test/{vhost}", MEMBER, this::aliveness);
     add(
         routes,
@@ -77,7 +77,7 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
     add(routes, "certificate-expiration/{within}/{unit}", this::certificates);
   }
 
-  private static void add(Routes routes, String check, Routes.Handler handler) {
+  private static void add(ManagementRoutes routes, String check, ManagementRoutes.Handler handler) {
     routes.add("GET health/checks/" + check, ANYONE, handler);
   }
 
@@ -124,7 +124,7 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
   private ManagementResponse alarms(List<Member> members, String reason) {
     List<ObjectNode> alarms = new ArrayList<>();
     for (Member member : members) {
-      Members.Beat beat = broker.members().beat(member.brokerId());
+      MemberTracker.Beat beat = broker.members().beat(member.brokerId());
       if (beat != null && beat.memoryAlarm()) {
         alarms.add(ManagementJson.object("node", member.name(), "resource", "memory"));
       }
@@ -165,7 +165,7 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
 
   /** Fails if this node's loss would stop the cluster, or a replicated queue or stream. */
   private ManagementResponse quorumCritical(ManagementRequest request) {
-    Members members = broker.members();
+    MemberTracker members = broker.members();
     if (members.all().size() == 1) {
       return ok("reason", "single node cluster");
     }
@@ -196,7 +196,7 @@ record HealthRoutes(Broker broker, NodeReporter reporter) {
     boolean stopsAll =
         partitions.containsKey(InternalTopic.DEFINITIONS.topic())
             || 2L * (members.running().size() - 1) <= members.electorate()
-            || Await.result(
+            || BlockingWait.result(
                 broker.cluster().isCriticalVoter(members.all().size() - members.running().size()));
     return stopsAll
         ? failed(

@@ -1,6 +1,6 @@
 package io.castellan.server.amqp.management;
 
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.AmqpConfig;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.connection.Connections;
@@ -38,7 +38,7 @@ public final class Management implements HttpApi, AutoCloseable {
   private static final long IDLE_MS = 60_000;
   private static final int MAX_CONNECTIONS = 512;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final NettyTransport transport;
   private final Supplier<List<Port>> amqpPorts;
   private final NodeReporter reporter;
@@ -54,7 +54,7 @@ public final class Management implements HttpApi, AutoCloseable {
    * @param amqpPorts the node's other open ports
    */
   public Management(
-      Broker broker,
+      AmqpBroker broker,
       Connections connections,
       NettyTransport transport,
       Supplier<List<Port>> amqpPorts) {

@@ -1,16 +1,17 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ADMIN;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ADMIN;
 
 import io.castellan.amqp.protocol.AmqpException;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 
 /** Assembles the routes. Thread-safe. */
 final class ManagementApi {
-  private final Routes routes;
+  private final ManagementRoutes routes;
 
-  ManagementApi(Broker broker, NodeReporter reporter, ClusterQuery survey, StatHistory history) {
-    routes = new Routes(broker.definitions());
+  ManagementApi(
+      AmqpBroker broker, NodeReporter reporter, ClusterQuery survey, StatHistory history) {
+    routes = new ManagementRoutes(broker.definitions());
     new NodeRoutes(broker, survey, history).addTo(routes);
     new ParameterRoutes(broker).addTo(routes);
     new HealthRoutes(broker, reporter).addTo(routes);

@@ -2,8 +2,8 @@ package io.castellan.server.amqp.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.connection.Login;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.connection.ConnectionLogin;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.LostRecords;
 import io.castellan.server.amqp.definition.Passwords;
@@ -37,7 +37,7 @@ final class ManagementHandler implements AutoCloseable {
   private static final int THREADS = 16;
   private static final int WAITING = 1024;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final NodeReporter reporter;
   private final ClusterQuery survey;
   private final StatSampler sampler;
@@ -45,7 +45,7 @@ final class ManagementHandler implements AutoCloseable {
   private final BoundedWorkerPool pool = new BoundedWorkerPool("amqp-api", THREADS, WAITING);
   private @Nullable ManagementApi api;
 
-  ManagementHandler(Broker broker, NodeReporter reporter, ScheduledExecutorService timer) {
+  ManagementHandler(AmqpBroker broker, NodeReporter reporter, ScheduledExecutorService timer) {
     this.broker = broker;
     this.reporter = reporter;
     survey = new ClusterQuery(broker);
@@ -116,7 +116,7 @@ final class ManagementHandler implements AutoCloseable {
   CompletableFuture<MetricsSnapshot> readMetrics() {
     CompletableFuture<MetricsSnapshot> result = new CompletableFuture<>();
     if (!pool.tryExecute(
-        () -> result.completeAsync(new Metrics(broker, reporter)::sums, Runnable::run))) {
+        () -> result.completeAsync(new AmqpScrape(broker, reporter)::sums, Runnable::run))) {
       result.completeExceptionally(
           new RejectedExecutionException("the AMQP management API is busy or stopping"));
     }
@@ -124,7 +124,7 @@ final class ManagementHandler implements AutoCloseable {
   }
 
   void scrape(HttpCall call) {
-    execute(call, () -> new Metrics(broker, reporter).serve(call));
+    execute(call, () -> new AmqpScrape(broker, reporter).serve(call));
   }
 
   private ManagementUser authenticate(String authorization, @Nullable String client) {
@@ -139,7 +139,7 @@ final class ManagementHandler implements AutoCloseable {
       throw new ApiException(401, "not_authorized", "Not_Authorized");
     } else if (broker.definitions().areLoginsLocked()) {
       throw ApiException.notAuthorised("Logins are locked because " + LostRecords.LOCK_REASON);
-    } else if (!Login.mayConnectFrom(broker, user.name(), address)) {
+    } else if (!ConnectionLogin.mayConnectFrom(broker, user.name(), address)) {
       throw ApiException.notAuthorised("User can only log in via localhost");
     } else if (Collections.disjoint(user.tags(), TAGS)) {
       throw ApiException.notAuthorised("Not management user");

@@ -147,7 +147,8 @@ final class ManagementJson {
         .properties()
         .forEach(
             entry ->
-                entries.put(Fields.shortString("a key", entry.getKey()), value(entry.getValue())));
+                entries.put(
+                    JsonFields.shortString("a key", entry.getKey()), value(entry.getValue())));
     return FieldTable.of(entries);
   }
 

@@ -5,7 +5,7 @@ import static java.util.Objects.requireNonNull;
 import com.fasterxml.jackson.core.exc.StreamConstraintsException;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Access;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.http.HttpTarget;
@@ -95,7 +95,7 @@ final class ManagementRequest {
     return definitions.all(kind).filter(definition -> scope.test(definition.vhost()));
   }
 
-  Access access() {
+  VhostAccess access() {
     return caller.access(definitions, vhost());
   }
 
@@ -124,7 +124,7 @@ final class ManagementRequest {
   }
 
   /** Returns the body, with the path's variables as fields. No body is an empty object. */
-  Fields body() {
+  JsonFields body() {
     JsonNode json;
     try {
       json = body.length == 0 ? JsonMappers.object() : ManagementJson.parse(body);
@@ -137,6 +137,6 @@ final class ManagementRequest {
       throw ApiException.badRequest("not_json");
     }
     variables.forEach(object::put);
-    return new Fields(object);
+    return new JsonFields(object);
   }
 }

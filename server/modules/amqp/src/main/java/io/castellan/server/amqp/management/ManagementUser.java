@@ -2,9 +2,9 @@ package io.castellan.server.amqp.management;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definitions;
 import java.net.InetAddress;
@@ -54,12 +54,12 @@ record ManagementUser(@Nullable User user, InetAddress address) {
   }
 
   /** Returns the caller's permissions in a vhost, which bind administrators too. */
-  Access access(Definitions definitions, String vhost) {
-    return new Access(definitions, vhost, user == null ? null : user.name(), address);
+  VhostAccess access(Definitions definitions, String vhost) {
+    return new VhostAccess(definitions, vhost, user == null ? null : user.name(), address);
   }
 
   /** Returns the connection that the caller stands for. Only a tool may use exclusive queues. */
-  @Nullable ExclusiveQueues connection(Broker broker) {
+  @Nullable ExclusiveQueues connection(AmqpBroker broker) {
     return user == null ? null : new ExclusiveQueues(broker);
   }
 }

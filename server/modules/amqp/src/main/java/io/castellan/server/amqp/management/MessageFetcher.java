@@ -2,8 +2,8 @@ package io.castellan.server.amqp.management;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.queue.Outcome;
@@ -23,7 +23,7 @@ final class MessageFetcher implements AutoCloseable {
   /** After this long it takes no more, so that its request ends before a client gives up. */
   private static final long TIME_LIMIT_MS = 20_000;
 
-  private final Worker worker;
+  private final BrokerWorker worker;
   private final Queue queue;
   private final Clock clock;
   private final long deadlineMs;
@@ -32,15 +32,15 @@ final class MessageFetcher implements AutoCloseable {
   private final Set<Receipt> held = new LinkedHashSet<>();
   private boolean closed;
 
-  MessageFetcher(Broker broker, Queue queue) {
-    this.worker = Await.result(broker.call(CompletableFuture::completedFuture));
+  MessageFetcher(AmqpBroker broker, Queue queue) {
+    this.worker = BlockingWait.result(broker.call(CompletableFuture::completedFuture));
     this.queue = queue;
     this.clock = broker.clock();
     deadlineMs = clock.monotonicMs() + TIME_LIMIT_MS;
   }
 
   /** Runs an action on the loop to which the deliveries belong. */
-  <T> CompletableFuture<T> call(Function<Worker, CompletableFuture<T>> action) {
+  <T> CompletableFuture<T> call(Function<BrokerWorker, CompletableFuture<T>> action) {
     return completedFuture(worker).thenComposeAsync(action, worker.loop());
   }
 
@@ -49,7 +49,7 @@ final class MessageFetcher implements AutoCloseable {
     if (clock.monotonicMs() > deadlineMs) {
       return null;
     }
-    return Await.result(
+    return BlockingWait.result(
             call(
                 unused ->
                     worker
@@ -86,7 +86,7 @@ final class MessageFetcher implements AutoCloseable {
               List.copyOf(held).forEach(receipt -> settle(receipt, outcome, confirm));
               confirm.done(true);
             });
-    Await.result(stored);
+    BlockingWait.result(stored);
   }
 
   @Override

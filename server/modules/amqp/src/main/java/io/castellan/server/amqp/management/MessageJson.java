@@ -23,7 +23,7 @@ final class MessageJson {
 
   private MessageJson() {}
 
-  static Message parse(String exchange, Fields body) {
+  static Message parse(String exchange, JsonFields body) {
     body.require("routing_key", "properties", "payload", "payload_encoding");
     if (!body.get("payload").isTextual()) {
       throw ApiException.badRequest("payload_not_string");
@@ -36,9 +36,9 @@ final class MessageJson {
               throw ApiException.badRequest(
                   List.of("unsupported_encoding", body.text("payload_encoding")));
         };
-    Fields given = body.object("properties");
+    JsonFields given = body.object("properties");
     Function<String, @Nullable String> text =
-        name -> given.has(name) ? Fields.shortString(name, given.get(name).asText()) : null;
+        name -> given.has(name) ? JsonFields.shortString(name, given.get(name).asText()) : null;
     BasicProperties properties =
         new BasicProperties(
             text.apply("content_type"),
@@ -58,7 +58,7 @@ final class MessageJson {
     return Message.of(exchange, body.name("routing_key"), properties, payload);
   }
 
-  private static @Nullable Integer octet(Fields properties, String name) {
+  private static @Nullable Integer octet(JsonFields properties, String name) {
     long value = properties.number(name, 0);
     if (value < 0 || value > 255) {
       throw ApiException.badRequest(name + " should be from 0 to 255");

@@ -2,7 +2,7 @@ package io.castellan.server.amqp.management;
 
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.castellan.server.amqp.broker.Alarms;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.Plugins;
 import io.castellan.server.amqp.connection.ConnectionInfo;
 import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
@@ -11,8 +11,8 @@ import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
-import io.castellan.server.amqp.peer.Peers;
 import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.amqp.routing.ExchangeRouter;
 import io.castellan.server.net.BlockingTaskThreadPools;
@@ -87,7 +87,7 @@ final class NodeReporter {
 
   private static final long STREAM_TIMEOUT_MS = 1500;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Connections connections;
   private final Supplier<List<Listening>> ports;
   private final Supplier<Set<String>> plugins;
@@ -95,7 +95,7 @@ final class NodeReporter {
   private final LongAdder queuesDeleted = new LongAdder();
 
   NodeReporter(
-      Broker broker,
+      AmqpBroker broker,
       Connections connections,
       Supplier<List<Listening>> ports,
       Supplier<Set<String>> plugins) {
@@ -103,7 +103,7 @@ final class NodeReporter {
     this.connections = connections;
     this.ports = ports;
     this.plugins = plugins;
-    Peers peers = broker.peers();
+    PeerLinks peers = broker.peers();
     peers.serve(
         NODE,
         (link, unused) -> CompletableFuture.supplyAsync(this::node, BlockingTaskThreadPools.cpu()));

@@ -1,12 +1,12 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ANYONE;
-import static io.castellan.server.amqp.management.Routes.Guard.MONITOR;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ANYONE;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MONITOR;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
@@ -26,16 +26,16 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The overview of the cluster, and its nodes. */
-record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
+record NodeRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
   static final String PRODUCT = "Castellan";
   static final String VERSION = CastellanVersion.TEXT.isEmpty() ? "unknown" : CastellanVersion.TEXT;
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("GET overview", ANYONE, this::overview);
     routes.add(
         "GET version",
         ANYONE,
-        request -> ManagementResponse.ok(ManagementJson.of(Broker.RABBITMQ_VERSION)));
+        request -> ManagementResponse.ok(ManagementJson.of(AmqpBroker.RABBITMQ_VERSION)));
     routes.add("GET nodes", MONITOR, request -> Listing.of(request, nodes()));
     routes.add(
         "GET nodes/{name}",
@@ -59,7 +59,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
     Definitions definitions = broker.definitions();
     CompletableFuture<Map<Member, NodeReport>> reports =
         caller.isMonitor() ? survey.ask(NodeReporter.NODE, true) : completedFuture(Map.of());
-    StatTotals tally = Await.result(survey.everything(false));
+    StatTotals tally = BlockingWait.result(survey.everything(false));
     Predicate<String> visible = vhost -> caller.maySee(definitions, vhost);
     List<String> vhosts =
         caller.isMonitor()
@@ -90,7 +90,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
         ManagementJson.add(
             versions(),
             "management_version",
-            Broker.RABBITMQ_VERSION,
+            AmqpBroker.RABBITMQ_VERSION,
             "product_name",
             PRODUCT,
             "product_version",
@@ -138,7 +138,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
         tally.get(StatGroup.CHURN.ofCluster()));
     if (caller.isMonitor()) {
       json.put("node", broker.self().name());
-      addListeners(json, Await.result(reports));
+      addListeners(json, BlockingWait.result(reports));
     }
     return Listing.one(request, json);
   }
@@ -184,7 +184,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   private static ObjectNode versions() {
     return ManagementJson.object(
         "rabbitmq_version",
-        Broker.RABBITMQ_VERSION,
+        AmqpBroker.RABBITMQ_VERSION,
         "castellan_version",
         VERSION,
         "erlang_version",
@@ -203,7 +203,7 @@ record NodeRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   }
 
   private Stream<ObjectNode> nodes() {
-    Map<Member, NodeReport> reports = Await.result(survey.ask(NodeReporter.NODE, true));
+    Map<Member, NodeReport> reports = BlockingWait.result(survey.ask(NodeReporter.NODE, true));
     return broker.members().all().stream()
         .sorted(Comparator.comparing(Member::name))
         .map(member -> render(member, reports.get(member)));

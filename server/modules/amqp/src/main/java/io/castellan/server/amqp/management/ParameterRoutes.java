@@ -1,10 +1,10 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ADMIN;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ADMIN;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.management.OperatingSystemMXBean;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.config.AmqpConfig;
 import java.lang.management.ManagementFactory;
 import java.util.Set;
@@ -19,11 +19,11 @@ final class ParameterRoutes {
   private static final String DISK = "disk_free_limit";
   private static final int MAX_CHANNEL = 65_535;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private JsonNode memory;
   private JsonNode disk;
 
-  ParameterRoutes(Broker broker) {
+  ParameterRoutes(AmqpBroker broker) {
     this.broker = broker;
     AmqpConfig config = broker.config();
     memory =
@@ -33,7 +33,7 @@ final class ParameterRoutes {
     disk = ManagementJson.object("absolute", config.diskFreeLimit());
   }
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("GET node/settings", ADMIN, this::get);
     routes.add("PUT node/settings", ADMIN, this::put);
     routes.add("PUT node/alarms/{resource}", ADMIN, request -> force(request, true));
@@ -55,7 +55,7 @@ final class ParameterRoutes {
   }
 
   private synchronized ManagementResponse put(ManagementRequest request) {
-    Fields body = request.body();
+    JsonFields body = request.body();
     long memoryLimit =
         body.has(MEMORY) ? bytes(body, MEMORY, Runtime.getRuntime().maxMemory()) : -1;
     long diskLimit =
@@ -86,12 +86,12 @@ final class ParameterRoutes {
         "Changed settings until the node restarts settings={} user={}",
         body.json(),
         request.caller().name());
-    Await.result(broker.checkAlarms());
+    BlockingWait.result(broker.checkAlarms());
     return ManagementResponse.noContent();
   }
 
   /** Reads a limit that is absolute, or relative to a whole. */
-  private static long bytes(Fields body, String name, long whole) {
+  private static long bytes(JsonFields body, String name, long whole) {
     JsonNode absolute = body.get(name).path("absolute");
     JsonNode given = absolute.isMissingNode() ? body.get(name).path("relative") : absolute;
     if (!given.isNumber() || given.doubleValue() < 0) {
@@ -107,7 +107,7 @@ final class ParameterRoutes {
       case "disk" -> broker.alarms().forceDisk(raised);
       default -> throw ApiException.notFound();
     }
-    Await.result(broker.checkAlarms());
+    BlockingWait.result(broker.checkAlarms());
     return ManagementResponse.noContent();
   }
 }

@@ -1,13 +1,13 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ADMIN;
-import static io.castellan.server.amqp.management.Routes.Guard.ANYONE;
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
-import static io.castellan.server.amqp.management.Routes.Guard.POLICYMAKER;
-import static io.castellan.server.amqp.management.Routes.Guard.VIEWER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ADMIN;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ANYONE;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.POLICYMAKER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.VIEWER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Limit;
 import io.castellan.server.amqp.definition.Definition.Parameter;
@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /** Policies, parameters and limits. */
-record PolicyRoutes(Broker broker) {
-  void addTo(Routes routes) {
+record PolicyRoutes(AmqpBroker broker) {
+  void addTo(ManagementRoutes routes) {
     addPolicies(routes, "policies", false, POLICYMAKER);
     addPolicies(routes, "operator-policies", true, ADMIN);
 
@@ -55,14 +55,14 @@ record PolicyRoutes(Broker broker) {
         "PUT global-parameters/{name}",
         POLICYMAKER,
         request ->
-            Changes.put(
+            DefinitionWriter.put(
                 broker,
                 DefinitionParser.globalParameter(
                     request.body().with("name", globalName(request)))));
     routes.add(
         "DELETE global-parameters/{name}",
         POLICYMAKER,
-        request -> Changes.delete(broker, Parameter.key("", "", globalName(request))));
+        request -> DefinitionWriter.delete(broker, Parameter.key("", "", globalName(request))));
     routes.add(
         "GET cluster-name",
         ANYONE,
@@ -87,7 +87,7 @@ record PolicyRoutes(Broker broker) {
         "DELETE vhost-limits/{vhost}/{name}",
         ADMIN,
         request ->
-            Changes.deleteAll(
+            DefinitionWriter.deleteAll(
                 broker, List.of(Limit.key(request.vhost(), "", request.path("name")))));
     routes.add("GET user-limits user-limits/{user}", ANYONE, this::listUserLimits);
     routes.add(
@@ -96,10 +96,12 @@ record PolicyRoutes(Broker broker) {
         "DELETE user-limits/{user}/{name}",
         ADMIN,
         request ->
-            Changes.deleteAll(broker, List.of(Limit.key("", user(request), request.path("name")))));
+            DefinitionWriter.deleteAll(
+                broker, List.of(Limit.key("", user(request), request.path("name")))));
   }
 
-  private void addPolicies(Routes routes, String path, boolean operator, Routes.Guard guard) {
+  private void addPolicies(
+      ManagementRoutes routes, String path, boolean operator, ManagementRoutes.Guard guard) {
     String one = path + "/{vhost}/{name}";
     Function<ManagementRequest, Definition.Key> key =
         request -> Policy.key(request.vhost(), request.path("name"), operator);
@@ -125,10 +127,11 @@ record PolicyRoutes(Broker broker) {
         "PUT " + one,
         guard,
         request ->
-            Changes.put(
+            DefinitionWriter.put(
                 broker,
                 DefinitionParser.policy(request.body().with("vhost", request.vhost()), operator)));
-    routes.add("DELETE " + one, guard, request -> Changes.delete(broker, key.apply(request)));
+    routes.add(
+        "DELETE " + one, guard, request -> DefinitionWriter.delete(broker, key.apply(request)));
   }
 
   private Stream<ObjectNode> parameters(ManagementRequest request) {
@@ -150,15 +153,15 @@ record PolicyRoutes(Broker broker) {
     }
     boolean created = parameters(request).findAny().isEmpty();
     List<Definition.Key> kept = parsed.stream().map(Definition::key).toList();
-    parsed.forEach(definition -> Changes.put(broker, definition));
-    Changes.deleteAll(
+    parsed.forEach(definition -> DefinitionWriter.put(broker, definition));
+    DefinitionWriter.deleteAll(
         broker, parameterKeys(request).stream().filter(key -> !kept.contains(key)).toList());
     return ManagementResponse.put(created);
   }
 
   private ManagementResponse deleteParameter(ManagementRequest request) {
     ApiException.found(parameters(request).findAny().orElse(null));
-    return Changes.deleteAll(broker, parameterKeys(request));
+    return DefinitionWriter.deleteAll(broker, parameterKeys(request));
   }
 
   private static List<Definition.Key> parameterKeys(ManagementRequest request) {
@@ -176,7 +179,7 @@ record PolicyRoutes(Broker broker) {
   }
 
   private ManagementResponse set(Definition definition) {
-    Changes.put(broker, definition);
+    DefinitionWriter.put(broker, definition);
     return ManagementResponse.noContent();
   }
 

@@ -1,12 +1,12 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.MEMBER;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.MEMBER;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.ExclusiveQueues;
 import io.castellan.server.amqp.broker.Topology;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.connection.ConnectionInfo;
 import io.castellan.server.amqp.definition.Definition.Member;
 import io.castellan.server.amqp.definition.Definition.Queue;
@@ -29,7 +29,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Queues. */
-record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
+record QueueRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
   /** A queue that has not been used for this long has {@code idle_since}. */
   private static final long IDLE_MS = 5000;
 
@@ -37,7 +37,7 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH:mm:ss.SSSxxx", Locale.ROOT)
           .withZone(ZoneOffset.UTC);
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("GET queues queues/detailed queues/{vhost}", MEMBER, this::list);
     routes.add("GET queues/{vhost}/{name}", MEMBER, this::get);
     routes.add("PUT queues/{vhost}/{name}", MEMBER, this::put);
@@ -46,7 +46,7 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   }
 
   /** Returns the queue that a path names, or null. */
-  static @Nullable Queue find(Broker broker, ManagementRequest request) {
+  static @Nullable Queue find(AmqpBroker broker, ManagementRequest request) {
     Queue queue = broker.definitions().queue(request.vhost(), request.path("name"));
     return queue == null || queue.type() == QueueType.DELAY ? null : queue;
   }
@@ -54,7 +54,7 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   private ManagementResponse list(ManagementRequest request) {
     List<Queue> queues =
         Listing.sorted(request.all(Queue.class).filter(queue -> queue.type() != QueueType.DELAY));
-    Map<Long, QueueStats> stats = Await.result(survey.queues(queues));
+    Map<Long, QueueStats> stats = BlockingWait.result(survey.queues(queues));
     Rates rates = new Rates(history, request, false);
     return Listing.of(
         request,
@@ -67,17 +67,18 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
     Queue queue = ApiException.found(find(broker, request));
     CompletableFuture<List<ConnectionInfo>> clients =
         survey.connections(new NodeReporter.Filter(queue.vhost(), "", ""));
-    QueueStats stats = Await.result(survey.stats(queue)).orElse(null);
+    QueueStats stats = BlockingWait.result(survey.stats(queue)).orElse(null);
     if (broker.definitions().isDeleted(queue.id())) {
       throw ApiException.notFound();
     }
     ObjectNode json = render(request, queue, stats, new Rates(history, request, true));
-    List<ConnectionInfo> connections = Await.result(clients);
+    List<ConnectionInfo> connections = BlockingWait.result(clients);
     List<ConnectionRoutes.Subscriber> consumers =
         ConnectionRoutes.consumers(connections)
             .filter(consumer -> consumer.info().queue().equals(queue.name()))
             .toList();
-    Set<Long> active = consumers.isEmpty() ? Set.of() : Await.result(survey.activeConsumers());
+    Set<Long> active =
+        consumers.isEmpty() ? Set.of() : BlockingWait.result(survey.activeConsumers());
     json.put(
         "single_active_consumer_tag",
         consumers.stream()
@@ -194,20 +195,21 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   }
 
   private ManagementResponse put(ManagementRequest request) {
-    Access access = request.access();
+    VhostAccess access = request.access();
     Topology.Declaration declaration = DefinitionParser.typedQueue(request.body());
     boolean created = find(broker, request) == null;
-    Await.result(broker.call(worker -> worker.topology().declareQueue(access, declaration, null)));
+    BlockingWait.result(
+        broker.call(worker -> worker.topology().declareQueue(access, declaration, null)));
     return ManagementResponse.put(created);
   }
 
   private ManagementResponse delete(ManagementRequest request) {
     String name = ApiException.found(find(broker, request)).name();
-    Access access = request.access();
+    VhostAccess access = request.access();
     ExclusiveQueues connection = request.caller().connection(broker);
     boolean ifUnused = request.isSet("if-unused");
     boolean ifEmpty = request.isSet("if-empty");
-    Await.result(
+    BlockingWait.result(
         broker.call(
             worker -> worker.topology().deleteQueue(access, name, ifUnused, ifEmpty, connection)));
     return ManagementResponse.noContent();
@@ -215,9 +217,9 @@ record QueueRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
 
   private ManagementResponse purge(ManagementRequest request) {
     Queue queue = ApiException.found(find(broker, request));
-    request.access().checkQueue(Access.Right.READ, queue.name());
+    request.access().checkQueue(VhostAccess.Right.READ, queue.name());
     ExclusiveQueues connection = request.caller().connection(broker);
-    Await.result(
+    BlockingWait.result(
         broker.call(
             worker ->
                 worker

@@ -8,13 +8,13 @@ import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ShortString;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition.Exchange;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueType;
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
@@ -37,8 +37,8 @@ final class Redrive {
   /** The skipped messages are held until the end, so that they are not taken again. */
   private static final int MAX_SKIPPED = 10_000;
 
-  private final Broker broker;
-  private final Access access;
+  private final AmqpBroker broker;
+  private final VhostAccess access;
   private final Queue source;
   private final MessageFetcher getter;
   private final List<CompletableFuture<Boolean>> batch = new ArrayList<>();
@@ -46,7 +46,7 @@ final class Redrive {
   private long moved;
   private long skipped;
 
-  Redrive(Broker broker, Access access, Queue source, MessageFetcher getter) {
+  Redrive(AmqpBroker broker, VhostAccess access, Queue source, MessageFetcher getter) {
     this.broker = broker;
     this.access = access;
     this.source = source;
@@ -81,16 +81,17 @@ final class Redrive {
   }
 
   private void finishBatch() {
-    long succeeded = batch.stream().filter(Await::result).count();
+    long succeeded = batch.stream().filter(BlockingWait::result).count();
     moved += succeeded;
     skipped += batch.size() - succeeded;
     batch.clear();
     batchBytes = 0;
   }
 
-  private CompletableFuture<Boolean> move(Worker worker, Delivery delivery) {
+  private CompletableFuture<Boolean> move(BrokerWorker worker, Delivery delivery) {
     Message deadLetter = delivery.message();
-    FieldTable death = Death.deaths(deadLetter.headers()).findFirst().orElse(FieldTable.EMPTY);
+    FieldTable death =
+        DeathReason.deaths(deadLetter.headers()).findFirst().orElse(FieldTable.EMPTY);
     Queue target = broker.definitions().queue(source.vhost(), text(death.get("queue")));
     if (target == null || target.type() == QueueType.DELAY || target.id() == source.id()) {
       return completedFuture(false);
@@ -147,8 +148,8 @@ final class Redrive {
 
   private boolean mayPublish(Exchange exchange, String key) {
     try {
-      access.checkExchange(Access.Right.WRITE, exchange.name());
-      access.checkTopic(Access.Right.WRITE, exchange, key);
+      access.checkExchange(VhostAccess.Right.WRITE, exchange.name());
+      access.checkTopic(VhostAccess.Right.WRITE, exchange, key);
       return true;
     } catch (AmqpException e) {
       return false;

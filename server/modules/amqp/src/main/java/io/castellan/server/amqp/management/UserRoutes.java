@@ -1,9 +1,9 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ADMIN;
-import static io.castellan.server.amqp.management.Routes.Guard.ANYONE;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ADMIN;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ANYONE;
 
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Permission;
 import io.castellan.server.amqp.definition.Definition.TopicPermission;
@@ -18,10 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Users and their permissions. */
-record UserRoutes(Broker broker) {
+record UserRoutes(AmqpBroker broker) {
   private static final Logger log = LoggerFactory.getLogger(UserRoutes.class);
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("GET whoami", ANYONE, UserRoutes::whoami);
     routes.add("GET users", ADMIN, request -> list(request, user -> true));
     routes.add("GET users/without-permissions", ADMIN, this::listUnprivileged);
@@ -29,7 +29,7 @@ record UserRoutes(Broker broker) {
         "POST users/bulk-delete",
         ADMIN,
         request ->
-            Changes.deleteAll(
+            DefinitionWriter.deleteAll(
                 broker,
                 request.body().require("users").tags("users").stream().map(User::key).toList()));
     routes.add(
@@ -130,15 +130,15 @@ record UserRoutes(Broker broker) {
         request.caller().user() == null ? broker.definitions().user(request.path("name")) : null;
     User user = DefinitionParser.user(request.body(), current, broker.config().passwordHashing());
     List<Definition> rules = DefinitionParser.userRules(request.body());
-    ManagementResponse reply = Changes.put(broker, user);
-    rules.forEach(rule -> Changes.put(broker, rule));
+    ManagementResponse reply = DefinitionWriter.put(broker, user);
+    rules.forEach(rule -> DefinitionWriter.put(broker, rule));
     log.info(
         "Set a user name={} tags={} user={}", user.name(), user.tags(), request.caller().name());
     return reply;
   }
 
   private ManagementResponse delete(ManagementRequest request) {
-    ManagementResponse reply = Changes.delete(broker, User.key(request.path("name")));
+    ManagementResponse reply = DefinitionWriter.delete(broker, User.key(request.path("name")));
     log.info("Deleted a user name={} user={}", request.path("name"), request.caller().name());
     return reply;
   }
@@ -173,13 +173,14 @@ record UserRoutes(Broker broker) {
     return ApiException.found(found.isEmpty() ? null : found);
   }
 
-  private ManagementResponse grant(ManagementRequest request, Function<Fields, Definition> parser) {
+  private ManagementResponse grant(
+      ManagementRequest request, Function<JsonFields, Definition> parser) {
     if (broker.definitions().vhost(request.path("vhost")) == null
         || broker.definitions().user(request.path("user")) == null) {
       throw ApiException.badRequest("vhost_or_user_not_found");
     }
     Definition permission = parser.apply(request.body());
-    ManagementResponse reply = Changes.put(broker, permission);
+    ManagementResponse reply = DefinitionWriter.put(broker, permission);
     log.info(
         "Set permissions name={} vhost={} user={}",
         permission.user(),
@@ -191,7 +192,8 @@ record UserRoutes(Broker broker) {
   private ManagementResponse revoke(
       ManagementRequest request, List<? extends Definition> permissions) {
     ManagementResponse reply =
-        Changes.deleteAll(broker, some(permissions).stream().map(Definition::key).toList());
+        DefinitionWriter.deleteAll(
+            broker, some(permissions).stream().map(Definition::key).toList());
     log.info(
         "Cleared permissions name={} vhost={} user={}",
         request.path("user"),

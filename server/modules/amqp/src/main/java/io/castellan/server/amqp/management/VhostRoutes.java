@@ -1,10 +1,10 @@
 package io.castellan.server.amqp.management;
 
-import static io.castellan.server.amqp.management.Routes.Guard.ADMIN;
-import static io.castellan.server.amqp.management.Routes.Guard.ANYONE;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ADMIN;
+import static io.castellan.server.amqp.management.ManagementRoutes.Guard.ANYONE;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Definition.Permission;
 import io.castellan.server.amqp.definition.Definition.User;
 import io.castellan.server.amqp.definition.Definition.Vhost;
@@ -16,10 +16,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Virtual hosts. */
-record VhostRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
+record VhostRoutes(AmqpBroker broker, ClusterQuery survey, StatHistory history) {
   private static final Logger log = LoggerFactory.getLogger(VhostRoutes.class);
 
-  void addTo(Routes routes) {
+  void addTo(ManagementRoutes routes) {
     routes.add("GET vhosts", ANYONE, this::list);
     routes.add("GET vhosts/{name}", ADMIN, this::get);
     routes.add("PUT vhosts/{name}", ADMIN, this::put);
@@ -45,7 +45,7 @@ record VhostRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   }
 
   private Function<Vhost, ObjectNode> renderer(ManagementRequest request, boolean single) {
-    StatTotals tally = Await.result(survey.everything(false));
+    StatTotals tally = BlockingWait.result(survey.everything(false));
     Rates rates = new Rates(history, request, single);
     ObjectNode states = JsonMappers.object();
     broker
@@ -78,17 +78,17 @@ record VhostRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
   private ManagementResponse put(ManagementRequest request) {
     Vhost current = broker.definitions().vhost(request.path("name"));
     Vhost vhost = DefinitionParser.vhost(request.body(), current);
-    ManagementResponse reply = Changes.put(broker, vhost);
+    ManagementResponse reply = DefinitionWriter.put(broker, vhost);
     User creator = request.caller().user();
     if (current == null && creator != null) {
-      Changes.put(broker, new Permission(vhost.name(), creator.name(), ".*", ".*", ".*"));
+      DefinitionWriter.put(broker, new Permission(vhost.name(), creator.name(), ".*", ".*", ".*"));
     }
     return reply;
   }
 
   private ManagementResponse protect(ManagementRequest request, boolean on) {
     Vhost vhost = ApiException.found(broker.definitions().vhost(request.path("name")));
-    return Changes.put(broker, vhost.withProtection(on));
+    return DefinitionWriter.put(broker, vhost.withProtection(on));
   }
 
   private ManagementResponse delete(ManagementRequest request) {
@@ -101,7 +101,7 @@ record VhostRoutes(Broker broker, ClusterQuery survey, StatHistory history) {
               + vhost.name()
               + "' because it is protected from deletion");
     }
-    ManagementResponse reply = Changes.delete(broker, vhost.key());
+    ManagementResponse reply = DefinitionWriter.delete(broker, vhost.key());
     log.info("Deleted a vhost vhost={} user={}", request.path("name"), request.caller().name());
     return reply;
   }

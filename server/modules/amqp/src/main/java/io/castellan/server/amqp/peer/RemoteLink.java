@@ -70,7 +70,7 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
     }
   }
 
-  private final Map<String, Peers.Served<?, ?>> services;
+  private final Map<String, PeerLinks.Served<?, ?>> services;
   private final Consumer<RemoteLink> onClosed;
   private final Map<Long, Call<?>> calls = new ConcurrentHashMap<>();
   private final Set<CompletableFuture<Void>> flushes = ConcurrentHashMap.newKeySet();
@@ -88,7 +88,7 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
   private volatile @Nullable Channel channel;
   private volatile int level = FormatLevel.BASE;
 
-  RemoteLink(Map<String, Peers.Served<?, ?>> services, Consumer<RemoteLink> onClosed) {
+  RemoteLink(Map<String, PeerLinks.Served<?, ?>> services, Consumer<RemoteLink> onClosed) {
     this.services = services;
     this.onClosed = onClosed;
     ping();
@@ -230,7 +230,7 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
       long id = in.readLong();
       if (type == MESSAGE || type == REQUEST) {
         String name = RecordCodec.readString(in);
-        Peers.Served<?, ?> served = services.get(name);
+        PeerLinks.Served<?, ?> served = services.get(name);
         if (served != null) {
           handle(served, type == REQUEST, id, in);
         } else if (type == REQUEST) {
@@ -253,7 +253,7 @@ final class RemoteLink extends ChannelInboundHandlerAdapter implements Link {
     }
   }
 
-  private <Q, R> void handle(Peers.Served<Q, R> served, boolean responds, long id, ByteBuf in) {
+  private <Q, R> void handle(PeerLinks.Served<Q, R> served, boolean responds, long id, ByteBuf in) {
     PeerService<Q, R> service = served.service();
     Q request;
     try {

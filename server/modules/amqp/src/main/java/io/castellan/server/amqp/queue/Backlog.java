@@ -3,7 +3,7 @@ package io.castellan.server.amqp.queue;
 import static io.castellan.server.amqp.queue.MessageIndex.NONE;
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -81,7 +81,7 @@ public final class Backlog {
   }
 
   /** Makes a message a dead letter, or with null takes that back. A dead letter is never ready. */
-  public void setDeath(Entry entry, @Nullable Death death) {
+  public void setDeath(Entry entry, @Nullable DeathReason death) {
     take(entry);
     int change = index.setDeath(entry.id(), death);
     deadCount += change;

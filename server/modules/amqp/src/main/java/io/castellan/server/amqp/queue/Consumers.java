@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The consumers of a queue, and whose turn it is. */
 final class Consumers {
-  private record Key(Client client, long id) {}
+  private record Key(QueueSession client, long id) {}
 
   private final Map<Key, QueueConsumer> all = new LinkedHashMap<>();
 
@@ -42,7 +42,7 @@ final class Consumers {
     return List.copyOf(all.values());
   }
 
-  @Nullable QueueConsumer find(Client client, long id) {
+  @Nullable QueueConsumer find(QueueSession client, long id) {
     return all.get(new Key(client, id));
   }
 

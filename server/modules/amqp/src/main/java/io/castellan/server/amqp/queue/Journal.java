@@ -1,6 +1,6 @@
 package io.castellan.server.amqp.queue;
 
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 
 /** Receives the changes to a queue's messages that a later owner must repeat. */
@@ -11,5 +11,5 @@ public interface Journal {
 
   void returned(long queue, long id, int returns);
 
-  void died(long queue, Entry message, Death death);
+  void died(long queue, Entry message, DeathReason death);
 }

@@ -2,7 +2,7 @@ package io.castellan.server.amqp.queue;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import java.util.Arrays;
 import java.util.List;
 import java.util.TreeMap;
@@ -38,7 +38,7 @@ public final class MessageIndex {
       boolean persistent,
       boolean delivered,
       int returns,
-      @Nullable Death death) {
+      @Nullable DeathReason death) {
     public Entry(
         long id,
         long location,
@@ -60,7 +60,7 @@ public final class MessageIndex {
     final char[] overheads = new char[Long.SIZE];
     long @Nullable [] expiries;
     int @Nullable [] returns;
-    Death @Nullable [] deaths;
+    DeathReason @Nullable [] deaths;
     long present;
     long ready;
     long delivered;
@@ -212,13 +212,13 @@ public final class MessageIndex {
   }
 
   /** Returns by how much the number of dead letters has changed. */
-  int setDeath(long id, @Nullable Death death) {
+  int setDeath(long id, @Nullable DeathReason death) {
     Chunk chunk = requireNonNull(chunk(id));
     int before = Long.bitCount(chunk.dead);
     chunk.dead &= ~(1L << id);
     if (death != null) {
       if (chunk.deaths == null) {
-        chunk.deaths = new Death[Long.SIZE];
+        chunk.deaths = new DeathReason[Long.SIZE];
         heapBytes += Long.SIZE * 4;
       }
       chunk.deaths[slot(id)] = death;

@@ -8,7 +8,7 @@ public final class QueueConsumer {
   public static final int WINDOW_BYTES = MessageMemory.LARGE_BYTES;
 
   final QueueState queue;
-  final Client client;
+  final QueueSession client;
   final long id;
   final int prefetch;
   final int priority;
@@ -30,7 +30,7 @@ public final class QueueConsumer {
   /** Whether it was cancelled because its channel has closed. */
   boolean closing;
 
-  QueueConsumer(QueueState queue, Client client, Op.Consume options, int prefetch) {
+  QueueConsumer(QueueState queue, QueueSession client, Op.Consume options, int prefetch) {
     this.queue = queue;
     this.client = client;
     this.id = options.consumer();

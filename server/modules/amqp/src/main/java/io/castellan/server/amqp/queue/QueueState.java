@@ -7,7 +7,7 @@ import io.castellan.server.amqp.definition.Arguments;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueSettings.Overflow;
 import io.castellan.server.amqp.definition.QueueType;
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Event.Status;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
@@ -70,16 +70,16 @@ public final class QueueState {
      *
      * @param death null for a delayed message that is due
      */
-    void forward(QueueState queue, Entry message, @Nullable Death death);
+    void forward(QueueState queue, Entry message, @Nullable DeathReason death);
 
     /** Deletes the definition of a queue that has closed. */
     void delete(long queue);
   }
 
   /** Who holds a message. The consumer is null after a get. */
-  private record Holder(Client client, @Nullable QueueConsumer consumer) {}
+  private record Holder(QueueSession client, @Nullable QueueConsumer consumer) {}
 
-  private record DeadLetter(long id, @Nullable Death death) {}
+  private record DeadLetter(long id, @Nullable DeathReason death) {}
 
   private record Due(long atMs, long id) {}
 
@@ -229,7 +229,7 @@ public final class QueueState {
     published++;
     publishedMs = nowMs;
     if (rejected) {
-      drop(message, Death.MAXLEN);
+      drop(message, DeathReason.MAXLEN);
     } else if (settings.type() == QueueType.DELAY) {
       delay(message);
     }
@@ -245,7 +245,7 @@ public final class QueueState {
    *
    * @param number the operation's number, or 0 if the session repeats it for a new owner
    */
-  public void apply(Client client, long number, Op.OnQueue op, long nowMs) {
+  public void apply(QueueSession client, long number, Op.OnQueue op, long nowMs) {
     if (op instanceof Op.Settle settle) {
       settle(client, settle.id(), settle.outcome());
     } else if (op instanceof Op.Credit credit) {
@@ -273,7 +273,7 @@ public final class QueueState {
     }
   }
 
-  private void request(Client client, long number, Op.OnQueue op, long nowMs) {
+  private void request(QueueSession client, long number, Op.OnQueue op, long nowMs) {
     Status status = Status.OK;
     advance(nowMs);
     QueueStats before = stats();
@@ -327,7 +327,7 @@ public final class QueueState {
     }
   }
 
-  private Status consume(Client client, Op.Consume options) {
+  private Status consume(QueueSession client, Op.Consume options) {
     if (consumers.hasExclusive()
         || (options.exclusive() && (consumers.size() > 0 || settings.singleActiveConsumer()))) {
       return Status.EXCLUSIVE_USE;
@@ -341,7 +341,7 @@ public final class QueueState {
     return Status.OK;
   }
 
-  private void change(Client client, long consumerId, Consumer<QueueConsumer> change) {
+  private void change(QueueSession client, long consumerId, Consumer<QueueConsumer> change) {
     QueueConsumer consumer = consumers.find(client, consumerId);
     if (consumer != null) {
       change.accept(consumer);
@@ -361,7 +361,7 @@ public final class QueueState {
     consumers.offer(consumer);
   }
 
-  private void claim(Client client, Op.Claim claim) {
+  private void claim(QueueSession client, Op.Claim claim) {
     QueueConsumer consumer = consumers.find(client, claim.consumer());
     for (long claimed : claim.ids()) {
       Entry message = backlog.get(claimed);
@@ -388,7 +388,7 @@ public final class QueueState {
    * another session, because it has been processed. Any other outcome counts only from the session
    * that holds the message, so a late reject cannot take it from its new holder.
    */
-  private void settle(Client client, long messageId, Outcome outcome) {
+  private void settle(QueueSession client, long messageId, Outcome outcome) {
     Entry message = backlog.get(messageId);
     Holder holder = held.get(messageId);
     if (message == null
@@ -401,7 +401,7 @@ public final class QueueState {
         acked++;
         remove(message);
       }
-      case DISCARD -> drop(message, Death.REJECTED);
+      case DISCARD -> drop(message, DeathReason.REJECTED);
       case REQUEUE, ABANDON -> requeue(message, outcome);
       case RELEASE -> backlog.putBack(message, Backlog.Place.OWN);
     }
@@ -424,7 +424,7 @@ public final class QueueState {
     backlog.setReturns(message.id(), returns);
     owner.returned(id, message.id(), returns);
     if (returns > settings.deliveryLimit()) {
-      drop(message, Death.DELIVERY_LIMIT);
+      drop(message, DeathReason.DELIVERY_LIMIT);
     } else if (outcome == Outcome.REQUEUE && settings.deliveryLimit() == QueueSettings.NONE) {
       // Without a limit, a message that is always refused would block the front for good.
       backlog.putLast(message, firstSequence);
@@ -437,7 +437,7 @@ public final class QueueState {
    * Forgets a session whose link has broken. It may come back, so its messages do not count as
    * returned.
    */
-  public void detach(Client client, long nowMs) {
+  public void detach(QueueSession client, long nowMs) {
     for (QueueConsumer consumer : consumers.list()) {
       if (consumer.client.equals(client)) {
         consumers.remove(consumer, settings);
@@ -535,7 +535,7 @@ public final class QueueState {
       } else if (++drops > MAX_DROPS || deadLetters.size() >= maxDeadLetters) {
         return true;
       } else {
-        drop(head, expired ? Death.EXPIRED : Death.MAXLEN);
+        drop(head, expired ? DeathReason.EXPIRED : DeathReason.MAXLEN);
       }
     }
     return false;
@@ -560,7 +560,7 @@ public final class QueueState {
     holder.client.deliver(to, message, backlog.readyCount());
   }
 
-  private void drop(Entry message, Death death) {
+  private void drop(Entry message, DeathReason death) {
     if (settings.deadLetterExchange() == null) {
       remove(message);
     } else {
@@ -572,7 +572,7 @@ public final class QueueState {
   }
 
   /** Ends {@link Owner#forward}. A dead letter that must be sent again waits a little. */
-  public void onForwarded(long messageId, @Nullable Death death, boolean again, long nowMs) {
+  public void onForwarded(long messageId, @Nullable DeathReason death, boolean again, long nowMs) {
     Entry message = backlog.get(messageId);
     maxDeadLetters = again ? MAX_REFUSED_DEAD_LETTERS : MAX_WAITING_DEAD_LETTERS;
     if (message != null && again) {

@@ -11,8 +11,8 @@ import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.peer.PeerService;
-import io.castellan.server.amqp.peer.Peers;
 import io.castellan.server.amqp.queue.Event;
 import io.castellan.server.amqp.queue.Event.Status;
 import io.castellan.server.amqp.queue.Op;
@@ -38,7 +38,7 @@ import java.util.function.BiFunction;
 public final class Relay implements QueueClient {
   final EventLoop loop;
   final LogCluster cluster;
-  final Peers peers;
+  final PeerLinks peers;
   final Definitions definitions;
   final MessageMemory memory;
 
@@ -51,13 +51,13 @@ public final class Relay implements QueueClient {
         PeerService.of("sessions", ShardId.class, Ids.class);
     private static final long LIST_TIMEOUT_MS = 5000;
 
-    private final Peers peers;
+    private final PeerLinks peers;
     private final Map<Long, ShardSession> byId = new ConcurrentHashMap<>();
 
     /** The ids of a node's sessions with one shard. */
     record Ids(List<Long> ids) {}
 
-    public Sessions(Peers peers) {
+    public Sessions(PeerLinks peers) {
       this.peers = peers;
       peers.serve(
           LIST,
@@ -101,7 +101,7 @@ public final class Relay implements QueueClient {
   public Relay(
       EventLoop loop,
       LogCluster cluster,
-      Peers peers,
+      PeerLinks peers,
       Definitions definitions,
       Sessions registry,
       MessageMemory memory) {

@@ -31,14 +31,14 @@ public final class ExchangeRouter {
   /** An exchange, ready for routing. */
   public static final class Table {
     private final Exchange exchange;
-    private final Matcher matcher;
+    private final BindingMatcher matcher;
     private final LongAdder publishedIn = new LongAdder();
     private final LongAdder publishedOut = new LongAdder();
     private volatile @Nullable String alternate;
 
     private Table(Exchange exchange) {
       this.exchange = exchange;
-      this.matcher = Matcher.of(exchange);
+      this.matcher = BindingMatcher.of(exchange);
     }
 
     public Exchange exchange() {
@@ -128,7 +128,7 @@ public final class ExchangeRouter {
       }
       matches.clear();
       table.matcher.match(message.routingKey(), message, matches);
-      if (!(table.matcher instanceof Matcher.Scanning)) {
+      if (!(table.matcher instanceof BindingMatcher.Scanning)) {
         message.otherKeys().forEach(key -> table.matcher.match(key, message, matches));
       }
       String alternate = table.alternate;

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A trie of binding keys. A match follows all branches at once, word by word, so that a key with
  * many {@code #} costs no more than the trie has nodes.
  */
-final class TopicMatcher implements Matcher {
+final class TopicMatcher implements BindingMatcher {
   private static final class Node {
     final boolean repeats;
     final Map<String, Node> children = new ConcurrentHashMap<>(1);

@@ -3,10 +3,10 @@ package io.castellan.server.amqp.shard;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.amqp.peer.Link;
-import io.castellan.server.amqp.queue.Client;
 import io.castellan.server.amqp.queue.Event;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import io.castellan.server.amqp.queue.QueueConsumer;
+import io.castellan.server.amqp.queue.QueueSession;
 import io.castellan.server.amqp.wire.FormatLevel;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayDeque;
@@ -18,7 +18,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** One attempt of a session, as the leader of a shard sees it. Owned by the shard's lane. */
-final class AttachedSession implements Client {
+final class AttachedSession implements QueueSession {
   /** While memory is low, a consumer without a prefetch limit gets no more than this. */
   private static final int LOW_MEMORY_PREFETCH = 1000;
 
@@ -52,7 +52,7 @@ final class AttachedSession implements Client {
   /** Whether the current block must store a new mark for this session. */
   boolean hasPublished;
 
-  private final Committer committer;
+  private final BlockCommitter committer;
   private final ShardHost host;
   private final Set<AttachedSession> due;
   private List<Event> events = new ArrayList<>();
@@ -66,7 +66,7 @@ final class AttachedSession implements Client {
       Link link,
       ShardApi.Request request,
       Block.Mark repeated,
-      Committer committer,
+      BlockCommitter committer,
       ShardHost host,
       Set<AttachedSession> due) {
     this.link = link;

@@ -1,6 +1,6 @@
 package io.castellan.server.amqp.shard;
 
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import io.castellan.server.amqp.wire.RecordCodec;
@@ -35,7 +35,7 @@ final class Block {
 
   /**
    * A message, and its entry in each of its queues. If a queue already has the id, this is a copy
-   * that {@link Cleaner} made, and it replaces the earlier entry.
+   * that {@link ShardCleaner} made, and it replaces the earlier entry.
    */
   private static final int ENQUEUE = 1;
 
@@ -55,8 +55,12 @@ final class Block {
   private static final int NAMED = 2;
   private static final int DELETED = 3;
   private static final int RENUMBERED = 4;
-  private static final List<Death> DEATHS =
-      List.of(Death.REJECTED, Death.EXPIRED, Death.MAXLEN, Death.DELIVERY_LIMIT);
+  private static final List<DeathReason> DEATHS =
+      List.of(
+          DeathReason.REJECTED,
+          DeathReason.EXPIRED,
+          DeathReason.MAXLEN,
+          DeathReason.DELIVERY_LIMIT);
 
   static final int TARGET_ENTRY_BYTES = 3 * Long.BYTES + 2 + Integer.BYTES;
 
@@ -82,7 +86,7 @@ final class Block {
 
     default void mark(Mark mark) {}
 
-    default void died(long queue, long id, Death death) {}
+    default void died(long queue, long id, DeathReason death) {}
 
     default void named(long queue, QueueName name) {}
 
@@ -178,7 +182,7 @@ final class Block {
     switch (kind) {
       case DIED -> {
         long queue = in.readLong();
-        Death death = DEATHS.get(in.getByte(3 * Long.BYTES));
+        DeathReason death = DEATHS.get(in.getByte(3 * Long.BYTES));
         readMask(in, id -> visitor.died(queue, id, death));
       }
       case NAMED ->
@@ -300,7 +304,7 @@ final class Block {
       }
     }
 
-    void died(long queue, long id, Death death) {
+    void died(long queue, long id, DeathReason death) {
       int last = lastMask[DIED];
       int code = DEATHS.indexOf(death);
       if (last == 0 || changes.getByte(last + 3 * Long.BYTES) != code || !join(last, queue, id)) {

@@ -67,7 +67,7 @@ final class DeadLetterWindow {
 
   private final Lane lane;
   private final ShardHost host;
-  private final Committer committer;
+  private final BlockCommitter committer;
   private final Consumer<QueueState> advance;
   private final Map<QueueState, Source> sources = new HashMap<>();
   private final Set<QueueState> waiting = new LinkedHashSet<>();
@@ -78,7 +78,8 @@ final class DeadLetterWindow {
   private boolean warned;
   private boolean stopped;
 
-  DeadLetterWindow(Lane lane, ShardHost host, Committer committer, Consumer<QueueState> advance) {
+  DeadLetterWindow(
+      Lane lane, ShardHost host, BlockCommitter committer, Consumer<QueueState> advance) {
     this.lane = lane;
     this.host = host;
     this.committer = committer;

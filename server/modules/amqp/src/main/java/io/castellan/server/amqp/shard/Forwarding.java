@@ -2,7 +2,7 @@ package io.castellan.server.amqp.shard;
 
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -22,7 +22,7 @@ public record Forwarding(
     Queue from,
     QueueSettings settings,
     Message message,
-    @Nullable Death death,
+    @Nullable DeathReason death,
     boolean orphan,
     Set<Long> storedIn,
     AtomicBoolean deferring) {

@@ -45,13 +45,13 @@ final class Shard {
   private final RecordLog records;
   private final ShardHost host;
   private final StateBudget.Scope budget;
-  private final Cleaner.Turn turn;
+  private final ShardCleaner.Turn turn;
   private final BooleanSupplier isLedElsewhere;
 
   /** Requests that arrived while this replica was about to lead. */
   private final List<Runnable> early = new ArrayList<>();
 
-  private @Nullable Store store;
+  private @Nullable ShardStore store;
   private @Nullable ShardLeader leader;
   private int epoch = RecordLog.FOLLOWER;
 
@@ -73,7 +73,7 @@ final class Shard {
       Lane lane,
       ShardHost host,
       StateBudget.Scope budget,
-      Cleaner.Turn turn,
+      ShardCleaner.Turn turn,
       BooleanSupplier isLedElsewhere) {
     this.turn = turn;
     this.id = id;
@@ -157,9 +157,9 @@ final class Shard {
     epoch = newEpoch;
     Definitions definitions = host.definitions();
     if (store == null) {
-      store = new Store(state.startOffset(), budget.open(StateKind.MESSAGES));
+      store = new ShardStore(state.startOffset(), budget.open(StateKind.MESSAGES));
     }
-    Store replaying = store;
+    ShardStore replaying = store;
     // Blocks that were read while they were uncommitted may have been replaced since. So the high
     // watermark is adopted only while the store has no such block and no read is in flight.
     if (replaying.isCommitted() && !reading) {
@@ -192,7 +192,7 @@ final class Shard {
   }
 
   /** Returns whether the log still has a store's last block, or begins right after it. */
-  private boolean continues(Store replayed, RecordLog.State state) {
+  private boolean continues(ShardStore replayed, RecordLog.State state) {
     long end = replayed.endOffset();
     // Invariant: no store outlives the truncation of its blocks, as after an unclean election. The
     // log may have grown back to the same length, so the leader epoch is compared too (KIP-101).
@@ -214,7 +214,7 @@ final class Shard {
   private void replay(
       int began, List<RecordLog.Entry> blocks, long end, @Nullable Exception readFailure) {
     reading = false;
-    Store replaying = store;
+    ShardStore replaying = store;
     if (replaying != null && began == generation) {
       Exception failure = readFailure;
       try {

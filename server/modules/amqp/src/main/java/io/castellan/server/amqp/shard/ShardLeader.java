@@ -6,7 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.ShardId;
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.amqp.peer.Link;
@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
  * Owns a shard's queues for one period of leadership, and serves their sessions.
  *
  * <p>Owned by the shard's lane. Each change to the stored state is made twice in the same task: in
- * the {@link Store}, and as an entry of the current block. A follower's replay of that block must
- * arrive at the same store.
+ * the {@link ShardStore}, and as an entry of the current block. A follower's replay of that block
+ * must arrive at the same store.
  */
 final class ShardLeader implements QueueState.Owner {
 
@@ -55,14 +55,14 @@ final class ShardLeader implements QueueState.Owner {
   private record Timer(long atMs, ScheduledTaskHandle handle) {}
 
   private final ShardId id;
-  private final Store store;
+  private final ShardStore store;
   private final Lane lane;
   private final ShardHost host;
-  private final Committer committer;
+  private final BlockCommitter committer;
   private final Block.Writer writer;
-  private final Cleaner cleaner;
+  private final ShardCleaner cleaner;
   private final DeadLetterWindow deadLetters;
-  private final Orphans orphans;
+  private final OrphanedMessages orphans;
 
   private final Map<Long, QueueState> queues = new HashMap<>();
   private final Map<Long, AttachedSession> sessions = new HashMap<>();
@@ -90,21 +90,21 @@ final class ShardLeader implements QueueState.Owner {
       ShardId id,
       RecordLog log,
       int epoch,
-      Store store,
+      ShardStore store,
       Lane lane,
       ShardHost host,
       boolean restarted,
-      Cleaner.Turn turn,
-      Committer.FailureListener onFailure) {
+      ShardCleaner.Turn turn,
+      BlockCommitter.FailureListener onFailure) {
     this.id = id;
     this.store = store;
     this.lane = lane;
     this.host = host;
-    committer = new Committer(log, epoch, lane, store, onFailure);
+    committer = new BlockCommitter(log, epoch, lane, store, onFailure);
     writer = committer.writer();
-    cleaner = new Cleaner(log, lane, store, committer, this::seal, host, turn);
+    cleaner = new ShardCleaner(log, lane, store, committer, this::seal, host, turn);
     deadLetters = new DeadLetterWindow(lane, host, committer, this::advance);
-    orphans = new Orphans(id, log, store, committer, lane, host, this);
+    orphans = new OrphanedMessages(id, log, store, committer, lane, host, this);
 
     for (long queue : store.queues()) {
       Backlog backlog = store.backlog(queue);
@@ -462,7 +462,7 @@ final class ShardLeader implements QueueState.Owner {
     }
   }
 
-  /** Runs a few times a second. See {@link Cleaner#tick}. */
+  /** Runs a few times a second. See {@link ShardCleaner#tick}. */
   void tick(boolean rolled) {
     orphans.check();
     cleaner.tick(rolled);
@@ -519,7 +519,7 @@ final class ShardLeader implements QueueState.Owner {
   }
 
   @Override
-  public void died(long queue, Entry message, Death death) {
+  public void died(long queue, Entry message, DeathReason death) {
     store.onDied(queue, message);
     writer.died(queue, message.id(), death);
   }
@@ -530,7 +530,7 @@ final class ShardLeader implements QueueState.Owner {
   }
 
   @Override
-  public void forward(QueueState queue, Entry entry, @Nullable Death death) {
+  public void forward(QueueState queue, Entry entry, @Nullable DeathReason death) {
     Queue heir = orphans.heir(queue.id());
     Queue from = heir != null ? heir : orphans.definition(queue.id());
     if (from != null) {

@@ -14,7 +14,7 @@ import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.MessageMemory;
 import io.castellan.server.amqp.peer.Link;
-import io.castellan.server.amqp.peer.Peers;
+import io.castellan.server.amqp.peer.PeerLinks;
 import io.castellan.server.amqp.queue.QueueStats;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
@@ -56,7 +56,7 @@ public final class Shards implements AutoCloseable {
 
   public Shards(
       LogCluster cluster,
-      Peers peers,
+      PeerLinks peers,
       Member self,
       ShardHost host,
       StateBudget.Scope budget,
@@ -66,7 +66,7 @@ public final class Shards implements AutoCloseable {
     this.self = self;
     Lane io = new Lane("amqp-spill", Integer.MAX_VALUE, clock, onFailure);
     io.markBlocking();
-    Cleaner.Turn turn = new Cleaner.Turn();
+    ShardCleaner.Turn turn = new ShardCleaner.Turn();
     int count = Math.min(MAX_LANES, Math.max(1, Runtime.getRuntime().availableProcessors() / 2));
     for (int i = 0; i < count; i++) {
       Lane lane = new Lane("amqp-queues-" + i, Integer.MAX_VALUE, clock, onFailure);

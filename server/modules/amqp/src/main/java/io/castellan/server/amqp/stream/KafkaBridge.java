@@ -2,10 +2,10 @@ package io.castellan.server.amqp.stream;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Bridge;
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
+import io.castellan.server.amqp.broker.TopicBridge;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.catalog.InternalTopic;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Policy;
@@ -31,7 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** A node's streams and feeds. The feeds and the keeper run on one of the workers. */
-public final class KafkaBridge implements Bridge {
+public final class KafkaBridge implements TopicBridge {
   private static final Logger log = LoggerFactory.getLogger(KafkaBridge.class);
 
   private static final long TICK_MS = 500;
@@ -41,7 +41,7 @@ public final class KafkaBridge implements Bridge {
 
   private static final long CLOSE_MS = 2000;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final TopicAccess rights;
   private final TopicLinks links;
   private final StreamCounts counts;
@@ -49,7 +49,7 @@ public final class KafkaBridge implements Bridge {
   private final List<StreamClient> clients = new CopyOnWriteArrayList<>();
   private final CompletableFuture<Background> background = new CompletableFuture<>();
 
-  public KafkaBridge(Broker broker) {
+  public KafkaBridge(AmqpBroker broker) {
     this.broker = broker;
     this.rights = new TopicAccess(broker);
     this.links = new TopicLinks(broker, rights);
@@ -79,24 +79,24 @@ public final class KafkaBridge implements Bridge {
   }
 
   @Override
-  public QueueClient streams(Worker worker) {
+  public QueueClient streams(BrokerWorker worker) {
     StreamClient client = new StreamClient(worker, rights, counts, readAhead);
     clients.add(client);
     return client;
   }
 
   @Override
-  public void checkDeclaration(Access access, Queue wanted) {
+  public void checkDeclaration(VhostAccess access, Queue wanted) {
     links.checkDeclaration(access, wanted);
   }
 
   @Override
-  public CompletableFuture<Void> link(Worker worker, Access access, Queue queue) {
+  public CompletableFuture<Void> link(BrokerWorker worker, VhostAccess access, Queue queue) {
     return links.link(worker, access, queue);
   }
 
   @Override
-  public void check(Access access, Access.Right right, Queue queue) {
+  public void check(VhostAccess access, VhostAccess.Right right, Queue queue) {
     if (queue.type() == QueueType.STREAM) {
       rights.checkUse(access, right, queue);
     }
@@ -146,15 +146,15 @@ public final class KafkaBridge implements Bridge {
 
   /** The periodic work. It is owned by its worker's loop. */
   private final class Background {
-    private final Worker worker;
+    private final BrokerWorker worker;
     private final TopicKeeper keeper;
-    private final Map<Long, Feed> feeds = new HashMap<>();
+    private final Map<Long, TopicFeed> feeds = new HashMap<>();
     private final Set<Long> refused = new HashSet<>();
     private @Nullable ScheduledFuture<?> timer;
     private long hurryUntilMs = Long.MIN_VALUE;
     private boolean stopped;
 
-    Background(Worker worker) {
+    Background(BrokerWorker worker) {
       this.worker = worker;
       this.keeper = new TopicKeeper(worker, rights);
     }
@@ -202,7 +202,7 @@ public final class KafkaBridge implements Bridge {
           if (!broker.cluster().topicId(link.topic()).isEmpty()) {
             feeds.computeIfAbsent(
                 queue.id(),
-                id -> new Feed(worker, readAhead, queue, link, rights.permit(queue, link)));
+                id -> new TopicFeed(worker, readAhead, queue, link, rights.permit(queue, link)));
           }
         }
       }
@@ -211,7 +211,7 @@ public final class KafkaBridge implements Bridge {
           feeds.remove(id).close();
         }
       }
-      feeds.values().forEach(Feed::tick);
+      feeds.values().forEach(TopicFeed::tick);
     }
 
     /** A feed runs beside its queue. Two may overlap in a failover, which repeats messages. */
@@ -241,9 +241,9 @@ public final class KafkaBridge implements Bridge {
 
     CompletableFuture<Void> stop() {
       stopped = true;
-      feeds.values().forEach(Feed::close);
+      feeds.values().forEach(TopicFeed::close);
       return CompletableFuture.allOf(
-          feeds.values().stream().map(Feed::save).toArray(CompletableFuture<?>[]::new));
+          feeds.values().stream().map(TopicFeed::save).toArray(CompletableFuture<?>[]::new));
     }
   }
 }

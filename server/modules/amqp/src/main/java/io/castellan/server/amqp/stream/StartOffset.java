@@ -56,7 +56,7 @@ record StartOffset(Kind kind, long value) {
   }
 
   /** Returns the positions, none beyond the end. A reader moves on from one that is deleted. */
-  CompletableFuture<long[]> resolve(Leaders leaders, String topic, int partitions) {
+  CompletableFuture<long[]> resolve(LeaderConnections leaders, String topic, int partitions) {
     // The ends come first, so that a record that arrives during a search is not skipped.
     return leaders
         .offsets(topic, partitions, TopicCalls.LATEST)

@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
 import io.castellan.server.amqp.message.MemoryPool;
@@ -35,28 +35,29 @@ final class StreamClient implements QueueClient {
 
   private record WriterKey(long queueId, int partition) {}
 
-  final Worker worker;
-  private final Broker broker;
+  final BrokerWorker worker;
+  private final AmqpBroker broker;
   private final TopicAccess rights;
   private final StreamCounts counts;
   private final ReadAheadBudget readAhead;
 
   /** Separate connections, so that a lookup does not wait behind a batch that is replicating. */
-  private final Leaders produces;
+  private final LeaderConnections produces;
 
-  private final Leaders lookups;
+  private final LeaderConnections lookups;
   private final Map<WriterKey, StreamWriter> writers = new HashMap<>();
   private final Set<StreamConsumer> consumers = new LinkedHashSet<>();
   private final Set<Peek> peeks = new LinkedHashSet<>();
 
-  StreamClient(Worker worker, TopicAccess rights, StreamCounts counts, ReadAheadBudget readAhead) {
+  StreamClient(
+      BrokerWorker worker, TopicAccess rights, StreamCounts counts, ReadAheadBudget readAhead) {
     this.readAhead = readAhead;
     this.worker = worker;
     this.broker = worker.broker();
     this.rights = rights;
     this.counts = counts;
-    this.produces = new Leaders(worker);
-    this.lookups = new Leaders(worker);
+    this.produces = new LeaderConnections(worker);
+    this.lookups = new LeaderConnections(worker);
   }
 
   @Override

@@ -8,7 +8,7 @@ import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Outcome;
@@ -34,7 +34,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
   private static final int WINDOW_BYTES = 256 * 1024;
 
   final Queue queue;
-  private final Worker worker;
+  private final BrokerWorker worker;
   private final QueueClient.Receiver receiver;
   private final TopicReader reader;
   private final StreamCounts.Local counts;
@@ -57,7 +57,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
       BooleanSupplier permit) {}
 
   StreamConsumer(
-      Worker worker,
+      BrokerWorker worker,
       Source source,
       QueueClient.Options options,
       QueueClient.Receiver receiver,

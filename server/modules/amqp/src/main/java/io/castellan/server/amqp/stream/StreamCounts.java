@@ -2,7 +2,7 @@ package io.castellan.server.amqp.stream;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.peer.PeerService;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -36,10 +36,10 @@ final class StreamCounts {
       PeerService.of("stream-counts", Long.class, Counts.class);
   private static final long TIMEOUT_MS = 2000;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final Map<Long, Local> byQueue = new ConcurrentHashMap<>();
 
-  StreamCounts(Broker broker) {
+  StreamCounts(AmqpBroker broker) {
     this.broker = broker;
     broker.peers().serve(COUNT, (link, queueId) -> completedFuture(here(queueId)));
   }

@@ -2,7 +2,7 @@ package io.castellan.server.amqp.stream;
 
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.catalog.PlacedTopics;
 import io.castellan.server.amqp.catalog.core.RackSpread;
 import io.castellan.server.amqp.catalog.core.TopicView;
@@ -50,12 +50,12 @@ final class StreamTopicConfigs {
   }
 
   /** Returns the size of the largest record that a stream writes or a reader decompresses. */
-  static int maxRecordBytes(Broker broker) {
+  static int maxRecordBytes(AmqpBroker broker) {
     return (int) broker.config().maxMessageSize() + HEADER_BYTES;
   }
 
   /** Returns what the stream's arguments and policies ask for. */
-  static Map<String, String> of(Broker broker, Queue queue) {
+  static Map<String, String> of(AmqpBroker broker, Queue queue) {
     FieldTable policy = Policies.effective(broker.definitions(), queue);
     long retentionMs =
         Stream.of(queue.arguments().get("x-max-age"), policy.get("max-age"))
@@ -86,7 +86,7 @@ final class StreamTopicConfigs {
   }
 
   /** Returns the replicas of a new stream, with this node first unless it is cordoned. */
-  static List<Integer> replicas(Broker broker, Queue queue) {
+  static List<Integer> replicas(AmqpBroker broker, Queue queue) {
     LogCluster cluster = broker.cluster();
     List<Integer> candidates =
         new ArrayList<>(broker.members().running().stream().map(Member::brokerId).toList());

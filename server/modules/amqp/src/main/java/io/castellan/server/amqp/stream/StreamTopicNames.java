@@ -3,7 +3,7 @@ package io.castellan.server.amqp.stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.castellan.amqp.protocol.FieldValue;
-import io.castellan.server.amqp.broker.Bridge;
+import io.castellan.server.amqp.broker.TopicBridge;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
@@ -26,7 +26,7 @@ final class StreamTopicNames {
 
   /** Returns the topic that a queue's arguments name, or null. */
   static @Nullable String explicit(Queue queue) {
-    FieldValue argument = queue.arguments().get(Bridge.TOPIC_ARGUMENT);
+    FieldValue argument = queue.arguments().get(TopicBridge.TOPIC_ARGUMENT);
     return argument == null ? null : argument.asString();
   }
 

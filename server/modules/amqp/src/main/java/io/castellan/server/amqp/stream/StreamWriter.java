@@ -44,7 +44,7 @@ final class StreamWriter {
 
   private record Pending(Message message, long timestampMs, Confirm confirm) {}
 
-  private final Leaders leaders;
+  private final LeaderConnections leaders;
   private final Queue queue;
   private final String topic;
   private final int partition;
@@ -57,7 +57,7 @@ final class StreamWriter {
   private long seenMs;
   private long nextWarningMs = Long.MIN_VALUE;
 
-  StreamWriter(Leaders leaders, Queue queue, String topic, int partition) {
+  StreamWriter(LeaderConnections leaders, Queue queue, String topic, int partition) {
     this.leaders = leaders;
     this.queue = queue;
     this.topic = topic;
@@ -157,7 +157,7 @@ final class StreamWriter {
     } else if (error == ErrorCode.UNKNOWN_PRODUCER_ID
         || error == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       producer = null; // The partition has forgotten this producer.
-      leaders.later(Leaders.RETRY_MS, this::next);
+      leaders.later(LeaderConnections.RETRY_MS, this::next);
     } else if (count > 1
         && (error == ErrorCode.MESSAGE_TOO_LARGE || error == ErrorCode.RECORD_LIST_TOO_LARGE)) {
       batchBytes = batch.readableBytes() / 2;
@@ -180,7 +180,7 @@ final class StreamWriter {
     } else if (error != null && !error.isRetriable()) {
       fail(count, error);
     } else {
-      leaders.later(Leaders.RETRY_MS, again);
+      leaders.later(LeaderConnections.RETRY_MS, again);
     }
   }
 

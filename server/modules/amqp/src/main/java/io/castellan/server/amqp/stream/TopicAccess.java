@@ -2,8 +2,8 @@ package io.castellan.server.amqp.stream;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
@@ -36,7 +36,7 @@ final class TopicAccess {
   /** The links of the streams that created their topics, by topic. Kafka may have reused a name. */
   private final Map<String, List<TopicLink>> creators = new ConcurrentHashMap<>();
 
-  TopicAccess(Broker broker) {
+  TopicAccess(AmqpBroker broker) {
     this.cluster = broker.cluster();
     this.definitions = broker.definitions();
     this.defaultVhost = broker.config().defaultVhost();
@@ -118,7 +118,7 @@ final class TopicAccess {
   }
 
   /** Refuses a new queue a name that is another vhost's, whether or not the topic exists. */
-  void checkName(Access access, Queue wanted, String topic) {
+  void checkName(VhostAccess access, Queue wanted, String topic) {
     if (StreamTopicNames.explicit(wanted) == null
         || !owners(wanted, topic).isEmpty()
         || access.hasTag("administrator")) {
@@ -136,7 +136,7 @@ final class TopicAccess {
   }
 
   /** Checks Kafka's ACLs, and the permissions for the streams that own the topic. */
-  void check(Access access, LogCluster.Access operation, Queue queue, String topic) {
+  void check(VhostAccess access, LogCluster.Access operation, Queue queue, String topic) {
     String user = access.user();
     if (user != null && !cluster.isAuthorized(user, access.address(), operation, topic)) {
       throw refused(access, operation, topic, "");
@@ -145,7 +145,8 @@ final class TopicAccess {
     }
   }
 
-  private void checkOwner(Access access, LogCluster.Access operation, Queue owner, String topic) {
+  private void checkOwner(
+      VhostAccess access, LogCluster.Access operation, Queue owner, String topic) {
     String user = access.user();
     if (user != null && definitions.permission(owner.vhost(), user) == null) {
       throw refused(access, operation, topic, ""); // An outsider learns no names.
@@ -153,14 +154,14 @@ final class TopicAccess {
     access
         .in(owner.vhost())
         .checkQueue(
-            operation == LogCluster.Access.READ ? Access.Right.READ : Access.Right.WRITE,
+            operation == LogCluster.Access.READ ? VhostAccess.Right.READ : VhostAccess.Right.WRITE,
             owner.name());
   }
 
   /** Checks the use of a stream. */
-  void checkUse(Access access, Access.Right right, Queue stream) {
+  void checkUse(VhostAccess access, VhostAccess.Right right, Queue stream) {
     TopicLink link = definitions.topicLink(stream.id());
-    if (link != null && (right != Access.Right.CONFIGURE || TopicKeeper.owns(cluster, link))) {
+    if (link != null && (right != VhostAccess.Right.CONFIGURE || TopicKeeper.owns(cluster, link))) {
       LogCluster.Access operation =
           switch (right) {
             case READ -> LogCluster.Access.READ;
@@ -171,7 +172,8 @@ final class TopicAccess {
     }
   }
 
-  private void checkUse(Access access, LogCluster.Access operation, Queue queue, TopicLink link) {
+  private void checkUse(
+      VhostAccess access, LogCluster.Access operation, Queue queue, TopicLink link) {
     String topic = link.topic();
     check(access, operation, queue, topic);
     if (namesOrphan(queue, link)) {
@@ -212,13 +214,13 @@ final class TopicAccess {
   /**
    * Without ACLs, Kafka's topics count as the default vhost's, and the servers' own as nobody's.
    */
-  boolean mayWriteToKafka(Access access, String topic) {
+  boolean mayWriteToKafka(VhostAccess access, String topic) {
     return cluster.hasAuthorizer()
         || access.hasTag("administrator")
         || (!StreamTopicNames.isInternal(topic)
             && (access.vhost().equals("/")
                 || access.vhost().equals(defaultVhost)
-                || access.in(defaultVhost).has(Access.Right.WRITE, topic)));
+                || access.in(defaultVhost).has(VhostAccess.Right.WRITE, topic)));
   }
 
   /**
@@ -228,7 +230,7 @@ final class TopicAccess {
     try {
       String user = link.declarer().isEmpty() ? null : link.declarer();
       InetAddress address = InetAddress.getByAddress(HexFormat.of().parseHex(link.address()));
-      checkUse(new Access(definitions, queue.vhost(), user, address), operation, queue, link);
+      checkUse(new VhostAccess(definitions, queue.vhost(), user, address), operation, queue, link);
       return true;
     } catch (AmqpException | UnknownHostException e) {
       return false;
@@ -256,7 +258,7 @@ final class TopicAccess {
   }
 
   private static AmqpException refused(
-      Access access, LogCluster.Access operation, String topic, String advice) {
+      VhostAccess access, LogCluster.Access operation, String topic, String advice) {
     return new AmqpException(
         ReplyCode.ACCESS_REFUSED,
         "%s access to topic '%s' refused for user '%s'%s"

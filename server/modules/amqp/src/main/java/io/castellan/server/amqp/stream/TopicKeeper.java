@@ -1,7 +1,7 @@
 package io.castellan.server.amqp.stream;
 
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
@@ -31,8 +31,8 @@ final class TopicKeeper {
 
   private record Request(long queueId, String what) {}
 
-  private final Worker worker;
-  private final Broker broker;
+  private final BrokerWorker worker;
+  private final AmqpBroker broker;
   private final LogCluster cluster;
   private final TopicAccess rights;
 
@@ -43,7 +43,7 @@ final class TopicKeeper {
   private final Set<Long> inFlight = new HashSet<>();
   private int policyVersion;
 
-  TopicKeeper(Worker worker, TopicAccess rights) {
+  TopicKeeper(BrokerWorker worker, TopicAccess rights) {
     this.rights = rights;
     this.worker = worker;
     this.broker = worker.broker();

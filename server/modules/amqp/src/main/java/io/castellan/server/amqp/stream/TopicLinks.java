@@ -6,10 +6,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.amqp.protocol.ReplyCode;
-import io.castellan.server.amqp.broker.Access;
-import io.castellan.server.amqp.broker.Bridge;
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
+import io.castellan.server.amqp.broker.TopicBridge;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.amqp.definition.Definition.TopicLink;
@@ -33,13 +33,13 @@ final class TopicLinks {
   /** How long a deletion may take before a node that is down is held to be blocking it. */
   private static final long BLOCKED_MS = 2000;
 
-  private final Broker broker;
+  private final AmqpBroker broker;
   private final LogCluster cluster;
   private final Definitions definitions;
 
   private final TopicAccess rights;
 
-  TopicLinks(Broker broker, TopicAccess rights) {
+  TopicLinks(AmqpBroker broker, TopicAccess rights) {
     this.rights = rights;
     this.broker = broker;
     this.cluster = broker.cluster();
@@ -62,14 +62,14 @@ final class TopicLinks {
         : topic;
   }
 
-  void checkDeclaration(Access access, Queue wanted) {
+  void checkDeclaration(VhostAccess access, Queue wanted) {
     String topic = topicOf(wanted);
     if (topic != null) {
       checkDeclaration(access, wanted, topic);
     }
   }
 
-  private void checkDeclaration(Access access, Queue wanted, String topic) {
+  private void checkDeclaration(VhostAccess access, Queue wanted, String topic) {
     if (!StreamTopicNames.isLegal(topic) || LogCluster.isPrivate(topic)) {
       throw invalid(wanted, topic, "is not a valid topic name");
     }
@@ -88,15 +88,18 @@ final class TopicLinks {
   private static AmqpException invalid(Queue queue, String topic, String problem) {
     return new AmqpException(
         ReplyCode.PRECONDITION_FAILED,
-        "invalid arg '%s' for %s: '%s' %s".formatted(Bridge.TOPIC_ARGUMENT, queue, topic, problem));
+        "invalid arg '%s' for %s: '%s' %s"
+            .formatted(TopicBridge.TOPIC_ARGUMENT, queue, topic, problem));
   }
 
   private boolean exists(String topic) {
     return !cluster.topicId(topic).isEmpty();
   }
 
-  /** See {@link Bridge#link}. A stream whose topic a Kafka client has deleted gets a new one. */
-  CompletableFuture<Void> link(Worker worker, Access access, Queue queue) {
+  /**
+   * See {@link TopicBridge#link}. A stream whose topic a Kafka client has deleted gets a new one.
+   */
+  CompletableFuture<Void> link(BrokerWorker worker, VhostAccess access, Queue queue) {
     String topic = topicOf(queue);
     if (topic == null
         || (definitions.topicLink(queue.id()) != null
@@ -131,13 +134,13 @@ final class TopicLinks {
    * that reaches the definitions decides which topic the queue uses.
    */
   private final class Attempt {
-    private final Worker worker;
-    private final Access access;
+    private final BrokerWorker worker;
+    private final VhostAccess access;
     private final Queue queue;
     private final long startMs = broker.clock().monotonicMs();
     private String topic;
 
-    Attempt(Worker worker, Access access, Queue queue, String topic) {
+    Attempt(BrokerWorker worker, VhostAccess access, Queue queue, String topic) {
       this.worker = worker;
       this.access = access;
       this.queue = queue;

@@ -3,8 +3,8 @@ package io.castellan.server.amqp.stream;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
-import io.castellan.server.amqp.broker.Broker;
-import io.castellan.server.amqp.broker.Worker;
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.broker.BrokerWorker;
 import io.castellan.server.amqp.message.MemoryPool;
 import io.castellan.server.amqp.message.MemoryPool.Lease;
 import io.castellan.server.amqp.message.Message;
@@ -54,9 +54,9 @@ final class TopicReader implements AutoCloseable {
 
   private static final long WARNING_MS = 60_000;
 
-  private final Broker broker;
-  private final Leaders leaders;
-  private final Leaders leased;
+  private final AmqpBroker broker;
+  private final LeaderConnections leaders;
+  private final LeaderConnections leased;
   private final int leaseBytes;
   private final ReadAheadBudget readAhead;
   private final String topic;
@@ -101,7 +101,7 @@ final class TopicReader implements AutoCloseable {
    *     is nothing left, or calls {@link #pause}
    */
   TopicReader(
-      Worker worker,
+      BrokerWorker worker,
       ReadAheadBudget readAhead,
       String topic,
       String queue,
@@ -110,9 +110,9 @@ final class TopicReader implements AutoCloseable {
       Runnable onReady) {
     this.permit = permit;
     this.broker = worker.broker();
-    this.leaders = new Leaders(worker, UNLEASED_BYTES);
+    this.leaders = new LeaderConnections(worker, UNLEASED_BYTES);
     int maxBytes = (int) Math.min(LogCluster.MAX_BATCH_BYTES, broker.memory().maxReadBytes());
-    this.leased = new Leaders(worker, maxBytes);
+    this.leased = new LeaderConnections(worker, maxBytes);
     this.leaseBytes = Math.min(maxBytes, 2 * StreamTopicConfigs.maxRecordBytes(broker));
     this.readAhead = readAhead;
     this.topic = topic;
@@ -213,7 +213,7 @@ final class TopicReader implements AutoCloseable {
   private void fetchFrom(int leader, List<Integer> partitions) {
     if (!large.remove(leader)) {
       // A delayed partition can only join the next fetch.
-      int waitMs = delayed.isEmpty() ? WAIT_MS : (int) Leaders.RETRY_MS;
+      int waitMs = delayed.isEmpty() ? WAIT_MS : (int) LeaderConnections.RETRY_MS;
       leaders
           .send(leader, call(partitions, waitMs))
           .whenComplete(
@@ -283,7 +283,7 @@ final class TopicReader implements AutoCloseable {
     } else if (result == null || result.isEmpty() || !permit.getAsBoolean()) {
       // The permit is checked again, because the name may have passed to another vhost's topic
       // while the fetch waited.
-      partitions.forEach(partition -> resumeAfter(Leaders.RETRY_MS, partition));
+      partitions.forEach(partition -> resumeAfter(LeaderConnections.RETRY_MS, partition));
       return;
     }
 
@@ -291,7 +291,7 @@ final class TopicReader implements AutoCloseable {
       if (records.error == ErrorCode.OFFSET_OUT_OF_RANGE) {
         reset(records.partition);
       } else if (records.error.isRetriable()) {
-        resumeAfter(Leaders.RETRY_MS, records.partition);
+        resumeAfter(LeaderConnections.RETRY_MS, records.partition);
       } else if (records.error != ErrorCode.NONE) {
         stall(records.partition, records.error);
       } else if (records.sizeInBytes > 0) {

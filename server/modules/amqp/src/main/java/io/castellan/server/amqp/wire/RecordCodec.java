@@ -19,7 +19,7 @@ public final class RecordCodec<T> {
   private final Class<T> type;
 
   /** Built at the first use, because a single node never encodes what it would send to others. */
-  private volatile @Nullable Layout layout;
+  private volatile @Nullable WireLayout layout;
 
   public RecordCodec(Class<T> type) {
     this.type = type;
@@ -44,10 +44,10 @@ public final class RecordCodec<T> {
     return read(Unpooled.wrappedBuffer(bytes));
   }
 
-  private Layout layout() {
-    Layout built = layout;
+  private WireLayout layout() {
+    WireLayout built = layout;
     if (built == null) {
-      built = Layout.of(type);
+      built = WireLayout.of(type);
       layout = built;
     }
     return built;

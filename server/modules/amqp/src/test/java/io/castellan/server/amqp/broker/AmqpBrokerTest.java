@@ -133,7 +133,7 @@ class AmqpBrokerTest {
 
   @Test
   void changedPermissionAppliesToAnOpenConnection() throws Exception {
-    Broker broker = cluster.server(0).broker();
+    AmqpBroker broker = cluster.server(0).broker();
     String hashing = broker.config().passwordHashing();
     broker
         .catalog()

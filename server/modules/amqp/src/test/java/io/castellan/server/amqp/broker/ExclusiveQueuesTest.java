@@ -44,7 +44,7 @@ class ExclusiveQueuesTest {
   @Test
   void queueEndsIfItsDeclarationCommitsAfterTheTimeout() throws Exception {
     try (MemoryCluster cluster = new MemoryCluster(root)) {
-      Broker broker = cluster.start(0, Map.of()).broker();
+      AmqpBroker broker = cluster.start(0, Map.of()).broker();
       Channel channel = cluster.connect(0).createChannel();
       MemoryLog log = cluster.log(InternalTopic.DEFINITIONS.topic(), 0);
       log.hold();

@@ -20,7 +20,7 @@ import com.rabbitmq.client.MessageProperties;
 import io.castellan.amqp.protocol.AmqpException;
 import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.MemoryLog;
-import io.castellan.server.amqp.broker.Access;
+import io.castellan.server.amqp.broker.VhostAccess;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definition;
 import io.castellan.server.amqp.definition.Definition.Exchange;
@@ -219,10 +219,10 @@ class CatalogTest {
                     Parameter.key("", "", Parameter.CLUSTER_ID))
                 .forEach(key -> log.add(KEYS.toBytes(key), UNREADABLE)));
 
-    Access access = new Access(on(0), "/", "u", InetAddress.getLoopbackAddress());
+    VhostAccess access = new VhostAccess(on(0), "/", "u", InetAddress.getLoopbackAddress());
     Exchange topic = requireNonNull(on(0).exchange("/", "amq.topic"));
-    assertThrows(AmqpException.class, () -> access.checkQueue(Access.Right.READ, "q"));
-    assertThrows(AmqpException.class, () -> access.checkTopic(Access.Right.WRITE, topic, ""));
+    assertThrows(AmqpException.class, () -> access.checkQueue(VhostAccess.Right.READ, "q"));
+    assertThrows(AmqpException.class, () -> access.checkTopic(VhostAccess.Right.WRITE, topic, ""));
     assertNull(on(0).user("guest"));
   }
 

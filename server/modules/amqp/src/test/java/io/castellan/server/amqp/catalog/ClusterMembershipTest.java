@@ -10,7 +10,7 @@ import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import io.castellan.server.amqp.AmqpServer;
 import io.castellan.server.amqp.MemoryCluster;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.definition.Change;
 import io.castellan.server.amqp.definition.Definitions;
 import java.nio.file.Path;
@@ -29,8 +29,8 @@ class ClusterMembershipTest {
   void aNodeThatWasGivenUpClosesItsConnectionsAndJoinsAgain(
       boolean forgotten, @TempDir Path directory) throws Exception {
     try (MemoryCluster cluster = new MemoryCluster(directory)) {
-      Broker decider = cluster.start(0, Map.of()).broker();
-      Broker silent = cluster.start(1, Map.of()).broker();
+      AmqpBroker decider = cluster.start(0, Map.of()).broker();
+      AmqpBroker silent = cluster.start(1, Map.of()).broker();
       Connection owner = cluster.connect(1);
       owner.createChannel().queueDeclare("own", false, true, false, null);
       owner.createChannel().queueDeclare("durable", true, false, false, null);
@@ -64,7 +64,7 @@ class ClusterMembershipTest {
       for (int node = 0; node < 5; node++) {
         cluster.start(node, Map.of());
       }
-      Broker broker = cluster.server(0).broker();
+      AmqpBroker broker = cluster.server(0).broker();
       await(
           "five replicas",
           () ->
@@ -86,7 +86,7 @@ class ClusterMembershipTest {
       }
       cluster.stop(2);
       cluster.stop(1);
-      Broker restarted = cluster.start(1, Map.of()).broker();
+      AmqpBroker restarted = cluster.start(1, Map.of()).broker();
       cluster.broker(2);
 
       var forgotten = restarted.membership().forget("node2@localhost", true);

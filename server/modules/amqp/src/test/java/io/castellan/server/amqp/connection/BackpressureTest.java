@@ -20,7 +20,7 @@ import io.castellan.amqp.protocol.Frames;
 import io.castellan.amqp.protocol.TxMethod;
 import io.castellan.server.amqp.MemoryCluster;
 import io.castellan.server.amqp.MemoryLog;
-import io.castellan.server.amqp.broker.Broker;
+import io.castellan.server.amqp.broker.AmqpBroker;
 import io.castellan.server.amqp.broker.DirectReplies;
 import io.castellan.server.amqp.definition.ShardId;
 import io.castellan.server.amqp.message.MemoryPool;
@@ -54,7 +54,7 @@ class BackpressureTest {
   private static final long ROOM_BYTES = 10 << 20;
 
   private static MemoryCluster cluster;
-  private static Broker broker;
+  private static AmqpBroker broker;
   private static MessageMemory memory;
   private final Closer clients = new Closer();
   private Channel channel;

@@ -11,7 +11,7 @@ import io.castellan.server.amqp.definition.Definitions;
 import io.castellan.server.amqp.definition.QueueSettings;
 import io.castellan.server.amqp.definition.QueueType;
 import io.castellan.server.amqp.definition.ShardId;
-import io.castellan.server.amqp.message.Death;
+import io.castellan.server.amqp.message.DeathReason;
 import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.MessageIndex.Entry;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Transcripts of a queue. A message is known by its location, which is its number here. */
-class QueueStateTest implements QueueState.Owner, Client {
+class QueueStateTest implements QueueState.Owner, QueueSession {
   private final Backlog backlog = new Backlog();
   private final List<String> transcript = new ArrayList<>();
   private final Map<Long, Long> ids = new HashMap<>();
@@ -121,8 +121,8 @@ class QueueStateTest implements QueueState.Owner, Client {
     queue.advance(100);
     expect("1 expired", "2 expired");
     assertEquals(2, backlog.count());
-    queue.onForwarded(requireNonNull(ids.get(1L)), Death.EXPIRED, false, 100);
-    queue.onForwarded(requireNonNull(ids.get(2L)), Death.EXPIRED, true, 100);
+    queue.onForwarded(requireNonNull(ids.get(1L)), DeathReason.EXPIRED, false, 100);
+    queue.onForwarded(requireNonNull(ids.get(2L)), DeathReason.EXPIRED, true, 100);
     queue.advance(queue.deadlineMs());
     expect("2 expired");
     assertEquals(1, backlog.count());
@@ -176,7 +176,7 @@ class QueueStateTest implements QueueState.Owner, Client {
   void refusedDeadLettersDoNotKeepConsumersFromTheMessagesBehindThem() {
     queue = queue(QueueType.QUORUM, Map.of("x-dead-letter-exchange", FieldValue.of("x")));
     publishOne(0, 0, 0);
-    queue.onForwarded(requireNonNull(ids.get(0L)), Death.EXPIRED, true, 0);
+    queue.onForwarded(requireNonNull(ids.get(0L)), DeathReason.EXPIRED, true, 0);
     IntStream.rangeClosed(1, 5000).forEach(number -> publishOne(number, 0, 0));
     publish(9999);
     transcript.clear();
@@ -261,7 +261,7 @@ class QueueStateTest implements QueueState.Owner, Client {
   }
 
   @Override
-  public void forward(QueueState from, Entry message, @Nullable Death death) {
+  public void forward(QueueState from, Entry message, @Nullable DeathReason death) {
     transcript.add(message.location() + " " + requireNonNull(death).label());
   }
 
@@ -295,5 +295,5 @@ class QueueStateTest implements QueueState.Owner, Client {
   public void returned(long id, long messageId, int returns) {}
 
   @Override
-  public void died(long id, Entry message, Death death) {}
+  public void died(long id, Entry message, DeathReason death) {}
 }

@@ -376,7 +376,7 @@ class ShardSimulationTest {
 
     private Shard newShard() {
       return new Shard(
-          SHARD, log, lane, this, StateBudget.unlimited(), new Cleaner.Turn(), () -> true);
+          SHARD, log, lane, this, StateBudget.unlimited(), new ShardCleaner.Turn(), () -> true);
     }
 
     /** Lets a replica take over that has nothing but the log. */

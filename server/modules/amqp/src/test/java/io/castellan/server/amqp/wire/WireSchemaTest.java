@@ -77,7 +77,7 @@ class WireSchemaTest {
   }
 
   private void describeRoot(String path, Type type) {
-    assertNotNull(Layout.of(type));
+    assertNotNull(WireLayout.of(type));
     assertTrue(
         schema.stream().noneMatch(line -> line.startsWith(path + " ")), path + " is used twice");
     schema.add(path + " " + describe(path, type));
@@ -93,11 +93,11 @@ class WireSchemaTest {
       return "definition";
     } else if (type.isEnum()) {
       Stream.of(type.getEnumConstants())
-          .forEach(constant -> schema.add(path + "=" + Layout.id((Enum<?>) constant)));
+          .forEach(constant -> schema.add(path + "=" + WireLayout.id((Enum<?>) constant)));
       return "enum";
     } else if (type.isSealed()) {
-      Layout.alternatives(type)
-          .forEach(kind -> describeRoot(path + ":" + Layout.declaredId(kind), kind));
+      WireLayout.alternatives(type)
+          .forEach(kind -> describeRoot(path + ":" + WireLayout.declaredId(kind), kind));
       return "union";
     } else if (!type.isRecord() || type == FieldTable.class) {
       return type.getSimpleName();

@@ -49,7 +49,7 @@ final class ExactKey {
     decodedForms.add(JsonIndenter.compact(text));
   }
 
-  boolean matches(Candidate record) {
+  boolean matches(FilterCandidate record) {
     ByteBuf key = record.key().bytes();
     if (key == null || key.equals(bytes) || key.equals(binary)) {
       return key != null;

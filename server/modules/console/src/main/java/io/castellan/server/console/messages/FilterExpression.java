@@ -125,7 +125,7 @@ final class FilterExpression {
   }
 
   /** Returns false also if the expression does not apply, as when the record lacks a field. */
-  boolean matches(Candidate record) {
+  boolean matches(FilterCandidate record) {
     Map<String, Optional<Object>> variables = new HashMap<>();
     CelVariableResolver resolver =
         name -> variables.computeIfAbsent(name, n -> Optional.ofNullable(variable(n, record)));
@@ -180,7 +180,7 @@ final class FilterExpression {
     return argument;
   }
 
-  private static @Nullable Object variable(String name, Candidate record) {
+  private static @Nullable Object variable(String name, FilterCandidate record) {
     return switch (name) {
       case "key" -> toCel(record.key());
       case "value" -> toCel(record.value());
@@ -193,7 +193,7 @@ final class FilterExpression {
   }
 
   /** As in Kafka's {@code lastHeader}, the last one of a name counts. */
-  private static Map<String, Object> headers(Candidate record) {
+  private static Map<String, Object> headers(FilterCandidate record) {
     Map<String, Object> headers = new HashMap<>();
     for (RecordHeader header : ScanEntry.headersOf(record.record())) {
       byte[] bytes = header.value();
@@ -205,7 +205,7 @@ final class FilterExpression {
   }
 
   /** Text is JSON only if it is an object or an array, so that the key {@code 42} is a string. */
-  private static Object toCel(Candidate.Field field) {
+  private static Object toCel(FilterCandidate.Field field) {
     ByteBuf bytes = field.bytes();
     String text = field.text();
     if (bytes == null || text == null) {

@@ -101,7 +101,7 @@ final class RecordBatchScanner {
 
   private boolean isSelected(Record record) {
     return options.filter().isEmpty()
-        || options.filter().matches(new Candidate(partition, record, options.decoder()));
+        || options.filter().matches(new FilterCandidate(partition, record, options.decoder()));
   }
 
   private Match copy(Record record, ScanEntry.BatchAttributes attributes) {

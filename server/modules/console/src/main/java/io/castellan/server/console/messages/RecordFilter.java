@@ -15,18 +15,18 @@ final class RecordFilter {
   static final RecordFilter ALL = new RecordFilter(List.of(), null);
 
   /** The cheapest first. */
-  private final List<Predicate<Candidate>> conditions;
+  private final List<Predicate<FilterCandidate>> conditions;
 
   private final @Nullable FilterExpression expression;
 
-  RecordFilter(List<Predicate<Candidate>> conditions, @Nullable FilterExpression expression) {
+  RecordFilter(List<Predicate<FilterCandidate>> conditions, @Nullable FilterExpression expression) {
     this.conditions = conditions;
     this.expression = expression;
   }
 
   /** Compiles a query's filters, and fails with 400 if one is invalid. */
   static RecordFilter of(MessageBrowserQuery query, WorkTimer timer) {
-    List<Predicate<Candidate>> conditions = new ArrayList<>();
+    List<Predicate<FilterCandidate>> conditions = new ArrayList<>();
     RecordFormats formats = query.formats();
     if (query.exactKey() != null) {
       conditions.add(new ExactKey(query.exactKey(), formats.key())::matches);
@@ -44,7 +44,7 @@ final class RecordFilter {
       conditions.add(record -> value.isIn(record.value()));
     }
     if (query.regex() != null) {
-      Predicate<Candidate.Field> regex = regex(query.regex(), timer);
+      Predicate<FilterCandidate.Field> regex = regex(query.regex(), timer);
       conditions.add(record -> regex.test(record.key()) || regex.test(record.value()));
     }
     return new RecordFilter(
@@ -55,8 +55,8 @@ final class RecordFilter {
     return conditions.isEmpty() && expression == null;
   }
 
-  boolean matches(Candidate record) {
-    for (Predicate<Candidate> condition : conditions) {
+  boolean matches(FilterCandidate record) {
+    for (Predicate<FilterCandidate> condition : conditions) {
       if (!condition.test(record)) {
         return false;
       }
@@ -69,7 +69,7 @@ final class RecordFilter {
     return expression == null ? null : expression.hint();
   }
 
-  private static boolean hasHeader(Candidate record, Substring substring) {
+  private static boolean hasHeader(FilterCandidate record, Substring substring) {
     for (RecordHeader header : ScanEntry.headersOf(record.record())) {
       byte[] name = (header.key() + "=").getBytes(StandardCharsets.UTF_8);
       byte[] content = header.value();
@@ -81,7 +81,7 @@ final class RecordFilter {
     return false;
   }
 
-  private static Predicate<Candidate.Field> regex(String pattern, WorkTimer timer) {
+  private static Predicate<FilterCandidate.Field> regex(String pattern, WorkTimer timer) {
     CostLimitedRegex regex = compile(pattern);
     // Such a pattern may have been written for JSON as the record page indents it.
     boolean expectsSpace =

@@ -34,7 +34,7 @@ final class Substring {
             : AbstractSearchProcessorFactory.newKmpSearchProcessorFactory(spelled);
   }
 
-  boolean isIn(Candidate.Field field) {
+  boolean isIn(FilterCandidate.Field field) {
     ByteBuf bytes = field.bytes();
     if (bytes == null) {
       return false;

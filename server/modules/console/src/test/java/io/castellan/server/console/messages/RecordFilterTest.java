@@ -178,7 +178,7 @@ class RecordFilterTest {
         "k", value, record -> new Substring(text, KeyValueDisplayFormat.AUTO).isIn(record.value()));
   }
 
-  private static boolean test(String key, String value, Predicate<Candidate> condition) {
+  private static boolean test(String key, String value, Predicate<FilterCandidate> condition) {
     ByteBuf batch = Unpooled.buffer();
     new RecordBatchBuilder(batch)
         .append(
@@ -192,7 +192,7 @@ class RecordFilterTest {
       entry.next();
       reader.open(entry);
       reader.next();
-      return condition.test(new Candidate(5, reader.record(), RecordDecoder.none()));
+      return condition.test(new FilterCandidate(5, reader.record(), RecordDecoder.none()));
     } catch (InvalidRecordException e) {
       throw new AssertionError(e);
     }

@@ -18,7 +18,7 @@ import io.castellan.server.kafka.kraft.broker.KraftBrokerLifecycle;
 import io.castellan.server.kafka.kraft.broker.MetadataSource;
 import io.castellan.server.kafka.kraft.broker.PreviousRun;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
-import io.castellan.server.kafka.kraft.client.Controllers;
+import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.kafka.kraft.controller.QuorumController;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.membership.BrokerLifecycle;
@@ -77,7 +77,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
   private final RaftClient raft;
   private final @Nullable QuorumController controller;
   private final MetadataLoader loader;
-  private final Controllers controllers;
+  private final ControllerFinder controllers;
   private final PreviousRun previousRun;
   private final ControllerListenerConfig listenerConfig;
   private volatile ChannelSecurityInitializer outgoing = ChannelSecurityInitializer.NONE;
@@ -143,7 +143,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
     ControllerServer server =
         role == null ? null : resources.add(new ControllerServer(config, role, codecs));
     controllers =
-        new Controllers(
+        new ControllerFinder(
             settings.nodeId(),
             raft,
             clients,
@@ -293,7 +293,7 @@ public final class KraftNode implements MetadataSource, AutoCloseable {
   }
 
   @Override
-  public Controllers controllers() {
+  public ControllerFinder controllers() {
     return controllers;
   }
 

@@ -59,7 +59,7 @@ public final class KafkaRaftClient implements RaftClient {
   private @Nullable RaftListener listener;
 
   /** Null before the start, and after a failure of the listener. */
-  private @Nullable Delivery delivery;
+  private @Nullable CommitNotifier delivery;
 
   private boolean running;
   private boolean broken;
@@ -144,7 +144,7 @@ public final class KafkaRaftClient implements RaftClient {
     lane.executeOnLaneThread(
         () -> {
           listener = newListener;
-          delivery = new Delivery(config, node, log, newListener, snapshotter);
+          delivery = new CommitNotifier(config, node, log, newListener, snapshotter);
           running = !closed.isDone();
           run(() -> node.start(nowMs()));
         });

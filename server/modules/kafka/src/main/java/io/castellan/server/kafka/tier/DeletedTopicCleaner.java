@@ -121,7 +121,7 @@ final class DeletedTopicCleaner {
       }
     } catch (IOException | RuntimeException e) {
 
-      context.onFailure(Problems.Action.CLEAN_UP, partition, e);
+      context.onFailure(TierFailures.Action.CLEAN_UP, partition, e);
     } finally {
       running.remove(partition);
     }

@@ -20,7 +20,7 @@ final class LeaderTask {
   private final TierContext context;
   private final TieredPartition partition;
   private final BoundedWorkerPool pool;
-  private final Problems.Action action;
+  private final TierFailures.Action action;
   private final Work work;
   private final AtomicBoolean scheduled = new AtomicBoolean();
   private int lastEpoch = -1;
@@ -29,7 +29,7 @@ final class LeaderTask {
       TierContext context,
       TieredPartition partition,
       BoundedWorkerPool pool,
-      Problems.Action action,
+      TierFailures.Action action,
       Work work) {
     this.context = context;
     this.partition = partition;

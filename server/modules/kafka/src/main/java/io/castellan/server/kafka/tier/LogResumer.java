@@ -70,7 +70,7 @@ final class LogResumer {
   private void poll() {
     RemoteSegments segments = context.metadata.segments(id);
     if (partition.isClosed() || partition.handle().role().leaderEpoch() > leaderEpoch) {
-      context.problems.onSuccess(Problems.Action.RESUME, id);
+      context.problems.onSuccess(TierFailures.Action.RESUME, id);
     } else if (segments != null && (rebuilds || isBehind(segments))) {
       context.cleaners.tryExecute(this::resume);
     } else if (segments != null
@@ -87,14 +87,14 @@ final class LogResumer {
   }
 
   private void finish(Consumer<PartitionLog> change) {
-    context.problems.onSuccess(Problems.Action.RESUME, id);
+    context.problems.onSuccess(TierFailures.Action.RESUME, id);
     result.complete(change);
   }
 
   private void onFailure(Exception cause) {
     if (context.storage.checksHistory()) {
       context.onFailure(
-          Problems.Action.RESUME,
+          TierFailures.Action.RESUME,
           id,
           new IOException(
               cause.getMessage()

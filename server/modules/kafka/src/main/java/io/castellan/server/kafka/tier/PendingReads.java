@@ -122,11 +122,11 @@ final class PendingReads {
       context.fetchQuota.record(bytes);
       context.metrics.add(topic, RemoteMetrics.Meter.FETCH_BYTES, bytes);
       context.metrics.onRead(System.nanoTime() - startNanos);
-      context.problems.onSuccess(Problems.Action.READ, partition);
+      context.problems.onSuccess(TierFailures.Action.READ, partition);
       finish(key, read, batches, false);
     } catch (IOException | RuntimeException | OutOfMemoryError e) {
       context.metrics.add(topic, RemoteMetrics.Meter.FETCH_ERRORS, 1);
-      context.onFailure(Problems.Action.READ, partition, e);
+      context.onFailure(TierFailures.Action.READ, partition, e);
       after(
           MIN_FAILURE_MS - TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos),
           () -> finish(key, read, null, true));

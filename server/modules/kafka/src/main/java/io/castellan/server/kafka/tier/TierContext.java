@@ -36,7 +36,7 @@ final class TierContext {
   final int maxCustomBytes;
   final RemoteQuota copyQuota;
   final RemoteQuota fetchQuota;
-  final Problems problems;
+  final TierFailures problems;
   final OrphanReport orphans = new OrphanReport();
   final RemoteMetrics metrics = new RemoteMetrics();
 
@@ -70,7 +70,7 @@ final class TierContext {
     this.maxCustomBytes = settings.getInt("remote.log.metadata.custom.metadata.max.bytes");
     this.copyQuota = new RemoteQuota("copy", settings, clock);
     this.fetchQuota = new RemoteQuota("fetch", settings, clock);
-    this.problems = new Problems(clock);
+    this.problems = new TierFailures(clock);
     this.readers =
         new BoundedWorkerPool(
             "remote-reader", 1, settings.getInt("remote.log.reader.max.pending.tasks"));
@@ -142,10 +142,10 @@ final class TierContext {
     }
   }
 
-  void onFailure(Problems.Action action, RemotePartition partition, Throwable cause) {
+  void onFailure(TierFailures.Action action, RemotePartition partition, Throwable cause) {
     if (!closed) {
       problems.onFailure(action, partition, cause);
-      if (action == Problems.Action.UPLOAD) {
+      if (action == TierFailures.Action.UPLOAD) {
         // In an outage, retries fail before they reach the copy, and must count too.
         metrics.add(partition.topic(), RemoteMetrics.Meter.COPY_ERRORS, 1);
       }

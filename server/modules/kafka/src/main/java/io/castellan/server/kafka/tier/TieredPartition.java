@@ -56,16 +56,16 @@ final class TieredPartition implements RemoteLog {
     this.cleaner = new SegmentCleaner(context, this);
     this.sweeper = new StoreSweeper(context, this);
     this.sweepTask =
-        new LeaderTask(context, this, context.sweepers, Problems.Action.SWEEP, sweeper);
+        new LeaderTask(context, this, context.sweepers, TierFailures.Action.SWEEP, sweeper);
     this.copyTask =
         new LeaderTask(
             context,
             this,
             context.copiers,
-            Problems.Action.UPLOAD,
+            TierFailures.Action.UPLOAD,
             new SegmentCopier(context, this));
     this.cleanupTask =
-        new LeaderTask(context, this, context.cleaners, Problems.Action.CLEAN_UP, cleaner);
+        new LeaderTask(context, this, context.cleaners, TierFailures.Action.CLEAN_UP, cleaner);
   }
 
   RemotePartition id() {
@@ -102,9 +102,9 @@ final class TieredPartition implements RemoteLog {
       cleanupTask.schedule();
       sweepTask.schedule();
     } else {
-      context.problems.onSuccess(Problems.Action.UPLOAD, id);
-      context.problems.onSuccess(Problems.Action.CLEAN_UP, id);
-      context.problems.onSuccess(Problems.Action.SWEEP, id);
+      context.problems.onSuccess(TierFailures.Action.UPLOAD, id);
+      context.problems.onSuccess(TierFailures.Action.CLEAN_UP, id);
+      context.problems.onSuccess(TierFailures.Action.SWEEP, id);
       context.orphans.forget(id);
     }
   }
@@ -202,7 +202,7 @@ final class TieredPartition implements RemoteLog {
               result.complete(lookup.run(new RemoteReader(context, id, view)));
             }
           } catch (IOException | RuntimeException | OutOfMemoryError e) {
-            context.onFailure(Problems.Action.READ, id, e);
+            context.onFailure(TierFailures.Action.READ, id, e);
             result.completeExceptionally(e);
           }
         };

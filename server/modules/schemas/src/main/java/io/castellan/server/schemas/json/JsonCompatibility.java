@@ -23,7 +23,8 @@ final class JsonCompatibility {
     context = new KeywordRules.Context(direction, comparison, new Patterns(), this::compare);
   }
 
-  static List<Incompatibility> check(Documents reader, Documents writer, Direction direction) {
+  static List<Incompatibility> check(
+      SchemaDocuments reader, SchemaDocuments writer, Direction direction) {
     return Comparison.run(
         comparison ->
             new JsonCompatibility(comparison, direction)

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 
 /** A JSON Schema. A record is JSON text that must be valid under it. */
 public final class JsonSchema implements ParsedSchema {
-  private final Documents documents;
+  private final SchemaDocuments documents;
   private final String canonical;
 
   /** Made with the first record, so that a registry never loads the library. Guarded by this. */
-  private @Nullable Validator validator;
+  private @Nullable JsonValidator validator;
 
-  private JsonSchema(Documents documents) {
+  private JsonSchema(SchemaDocuments documents) {
     this.documents = documents;
     canonical = documents.root().toString();
   }
@@ -31,7 +31,7 @@ public final class JsonSchema implements ParsedSchema {
    * @param references the text of each schema that a {@code $ref} may name
    */
   public static ParsedSchema parse(String text, Map<String, String> references) {
-    return new JsonSchema(new Documents(text, references));
+    return new JsonSchema(new SchemaDocuments(text, references));
   }
 
   @Override
@@ -71,7 +71,7 @@ public final class JsonSchema implements ParsedSchema {
 
   private synchronized JsonNode validate(JsonNode value) {
     if (validator == null) {
-      validator = new Validator(documents);
+      validator = new JsonValidator(documents);
     }
     validator.validate(value);
     return value;

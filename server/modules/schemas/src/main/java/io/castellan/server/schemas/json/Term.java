@@ -32,10 +32,10 @@ sealed interface Term {
   final class Factory {
     private final Plain anything = new Plain(BooleanNode.TRUE, null, this);
     private final Plain nothing = new Plain(BooleanNode.FALSE, null, this);
-    private final Documents documents;
+    private final SchemaDocuments documents;
     private final IdentityHashMap<JsonNode, Term> terms = new IdentityHashMap<>();
 
-    Factory(Documents documents) {
+    Factory(SchemaDocuments documents) {
       this.documents = documents;
     }
 

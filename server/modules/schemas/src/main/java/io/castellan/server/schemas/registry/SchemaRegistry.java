@@ -50,7 +50,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
   private final LongAdder failures = new LongAdder();
   private final SchemaRegistryConfig config;
   private final SchemaStore store;
-  private final Dispatcher dispatcher;
+  private final RegistryDispatcher dispatcher;
 
   /** Creates a registry that does nothing until it is started. */
   public SchemaRegistry(
@@ -59,7 +59,9 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
     store =
         resources.add(
             new SchemaStore(config.topic(), config.group(), broker::cluster, budget, clock));
-    dispatcher = resources.add(new Dispatcher(store, new Logins(config, broker, clock), clock));
+    dispatcher =
+        resources.add(
+            new RegistryDispatcher(store, new RegistryLogins(config, broker, clock), clock));
   }
 
   /**
@@ -98,7 +100,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
 
   private void submit(HttpCall call, BufferedHttpBody body) {
     var request =
-        new Dispatcher.Call(
+        new RegistryDispatcher.Call(
             call.method(),
             call.uri(),
             Objects.requireNonNullElse(call.header("Authorization"), ""),
@@ -129,7 +131,7 @@ public final class SchemaRegistry implements HttpApi, AutoCloseable {
   @Override
   public Response call(Request request) throws IOException {
     var call =
-        new Dispatcher.Call(
+        new RegistryDispatcher.Call(
             request.method(),
             request.target(),
             request.authorization(),

@@ -4,7 +4,7 @@ import io.castellan.server.amqp.definition.Definition.Member;
 import java.util.List;
 import java.util.Map;
 
-/** A change that the {@link Planner} asks for, until its view shows the effect. */
+/** A change that the {@link ClusterPlanner} asks for, until its view shows the effect. */
 public sealed interface PlannedChange {
   record Reassign(String topic, Map<Integer, List<Integer>> replicas) implements PlannedChange {}
 

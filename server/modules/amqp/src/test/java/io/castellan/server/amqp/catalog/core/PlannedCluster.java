@@ -35,7 +35,7 @@ final class PlannedCluster {
   static final class Host {
     final int id;
     final String rack;
-    Planner planner;
+    ClusterPlanner planner;
     @Nullable Member member;
     boolean running = true;
     boolean serving = true;
@@ -51,7 +51,7 @@ final class PlannedCluster {
     Host(int id, String rack) {
       this.id = id;
       this.rack = rack;
-      this.planner = new Planner(id, 0);
+      this.planner = new ClusterPlanner(id, 0);
     }
   }
 
@@ -105,7 +105,7 @@ final class PlannedCluster {
     host.serving = true;
     host.lastActive = now;
     host.member = new Member(host.id, "n" + host.id, 1 + now);
-    host.planner = new Planner(host.id, now * 1000L);
+    host.planner = new ClusterPlanner(host.id, now * 1000L);
   }
 
   /**

@@ -4,7 +4,7 @@ import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
-import io.castellan.server.kafka.kraft.client.Controllers;
+import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ScheduledTaskHandle;
 import java.util.ArrayList;
@@ -22,14 +22,14 @@ final class AppliedOffset {
 
   private record Waiter(long offset, CompletableFuture<Boolean> reached) {}
 
-  private final Controllers controllers;
+  private final ControllerFinder controllers;
   private final ControllerChannel channel;
   private final Lane lane;
   private final List<Waiter> waiters = new ArrayList<>();
   private volatile long offset = -1;
   private boolean mayDescribeQuorum = true;
 
-  AppliedOffset(Controllers controllers, ControllerChannel channel, Lane lane) {
+  AppliedOffset(ControllerFinder controllers, ControllerChannel channel, Lane lane) {
     this.controllers = controllers;
     this.channel = channel;
     this.lane = lane;

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.kraft.broker;
 
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
-import io.castellan.server.kafka.kraft.client.Controllers;
+import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.LogCluster;
@@ -21,7 +21,7 @@ record BrokerChannels(
   /** How long an admin request waits for a controller. */
   static final int TIMEOUT_MS = 30_000;
 
-  static BrokerChannels open(Controllers controllers, Lane lane, int sessionTimeoutMs) {
+  static BrokerChannels open(ControllerFinder controllers, Lane lane, int sessionTimeoutMs) {
     String prefix = "broker-" + controllers.nodeId() + "-";
     return new BrokerChannels(
         new ControllerChannel(

@@ -36,7 +36,7 @@ final class ConfigForwarder {
   private static final byte BROKER = 4;
   private static final byte BROKER_LOGGER = 8;
 
-  private final Forwarder forwarder;
+  private final EnvelopeForwarder forwarder;
   private final BrokerConfig config;
   private final MetadataCache cache;
   private final KafkaApiHandlerBinding<?, ?> localAlter;
@@ -44,7 +44,7 @@ final class ConfigForwarder {
 
   /** Takes the local handlers from the registry, where they must not have been replaced yet. */
   ConfigForwarder(
-      Forwarder forwarder,
+      EnvelopeForwarder forwarder,
       KafkaApiHandlerRegistry registry,
       BrokerConfig config,
       MetadataCache cache) {

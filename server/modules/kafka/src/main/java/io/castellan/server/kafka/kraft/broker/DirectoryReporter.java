@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.kraft.client.ControllerChannel;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -132,7 +132,7 @@ final class DirectoryReporter {
         }
       } else {
         Uuid directory = directoryOf(id, partition);
-        if (!directory.equals(Directories.of(partition, settings.nodeId()))
+        if (!directory.equals(DirectoryIds.of(partition, settings.nodeId()))
             || awaitsElection(id, partition)) {
           assignments
               .computeIfAbsent(directory, key -> new HashMap<>())
@@ -171,12 +171,12 @@ final class DirectoryReporter {
   }
 
   private Uuid directoryOf(TopicPartition id, PartitionImage partition) {
-    Uuid assigned = Directories.of(partition, settings.nodeId());
+    Uuid assigned = DirectoryIds.of(partition, settings.nodeId());
     // Apache Kafka's controller keeps a lost replica among the eligible leader replicas, although
     // it may truncate its log to fetch it again. Once the partition has had another leader, the
     // replica therefore stays reported as lost, and so cannot be elected, until it is no longer
     // listed as eligible.
-    if (!assigned.equals(Directories.LOST)
+    if (!assigned.equals(DirectoryIds.LOST)
         || !partition.details().eligible().contains(settings.nodeId())) {
       refetching.remove(id);
     } else if (partition.leader() != PartitionImage.NO_LEADER || refetching.contains(id)) {
@@ -185,11 +185,11 @@ final class DirectoryReporter {
     }
     LogDirectory directory = directories.directoryOf(id);
     if (directory != null && (directories.isOffline(directory) || !failed.contains(id))) {
-      return settings.directoryIds().getOrDefault(directory.path(), Directories.LOST);
+      return settings.directoryIds().getOrDefault(directory.path(), DirectoryIds.LOST);
     }
     if (partition.failedReplicas().contains(settings.nodeId())) {
       // The log may be in a directory that is offline, and come back with it.
-      return directories.offline().isEmpty() ? Directories.LOST : assigned;
+      return directories.offline().isEmpty() ? DirectoryIds.LOST : assigned;
     }
     // Without another candidate, a report would only delay the return of a log that exists.
     boolean isLastCandidate =
@@ -197,7 +197,7 @@ final class DirectoryReporter {
             && !needsNewEpoch.test(id)
             && partition.isr().equals(List.of(settings.nodeId()))
             && partition.details().eligible().isEmpty();
-    return !failed.contains(id) || isLastCandidate ? assigned : Directories.LOST;
+    return !failed.contains(id) || isLastCandidate ? assigned : DirectoryIds.LOST;
   }
 
   /**

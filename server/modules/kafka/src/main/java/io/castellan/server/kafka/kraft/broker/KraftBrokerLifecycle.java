@@ -164,7 +164,7 @@ public final class KraftBrokerLifecycle implements BrokerLifecycle {
       KafkaApiHandlerRegistry registry,
       ReplicaStateChangeApplier replicas,
       HostedPartitionRegistry partitions) {
-    new Forwarder(channels, cache, applied).serve(registry, config, cache);
+    new EnvelopeForwarder(channels, cache, applied).serve(registry, config, cache);
     KafkaApiHandlerRegistry controller = node.controllers().local();
     if (controller != null) {
       registry.includeInMetrics(controller);

@@ -1,7 +1,7 @@
 package io.castellan.server.kafka.kraft.broker;
 
 import io.castellan.kafka.protocol.Uuid;
-import io.castellan.server.kafka.kraft.client.Controllers;
+import io.castellan.server.kafka.kraft.client.ControllerFinder;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.metadata.FinalizedFeatures;
 import io.castellan.server.kafka.partition.PartitionReplicationStats;
@@ -26,7 +26,7 @@ public interface MetadataSource {
    */
   void subscribe(Runnable onImage, Runnable onLeaderChange);
 
-  Controllers controllers();
+  ControllerFinder controllers();
 
   PreviousRun previousRun();
 

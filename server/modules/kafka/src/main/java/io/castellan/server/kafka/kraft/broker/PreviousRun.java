@@ -6,7 +6,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.config.KraftSettings;
 import io.castellan.server.kafka.common.TopicPartition;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.log.dir.BrokerEpochFile;
 import io.castellan.server.kafka.log.dir.LogDirectory;
@@ -67,7 +67,7 @@ public final class PreviousRun {
       for (PartitionImage partition : topic.partitions()) {
         if (partition.replicas().contains(self)) {
           TopicPartition id = new TopicPartition(topic.name(), partition.partition());
-          expected.put(id, Directories.of(partition, self));
+          expected.put(id, DirectoryIds.of(partition, self));
           if (hadLog(topic.id(), partition)) {
             known.add(id);
           }
@@ -104,8 +104,8 @@ public final class PreviousRun {
     expected.forEach(
         (id, directory) -> {
           // One that was offline until the disks came back, and is not on them, never had a log.
-          long unexplained = gone - (directory.equals(Directories.LOST) ? returned : 0);
-          if (Directories.isReserved(directory) ? unexplained > 0 : isGone(directory)) {
+          long unexplained = gone - (directory.equals(DirectoryIds.LOST) ? returned : 0);
+          if (DirectoryIds.isReserved(directory) ? unexplained > 0 : isGone(directory)) {
             found.add(id);
           }
         });
@@ -161,7 +161,7 @@ public final class PreviousRun {
   }
 
   private boolean isGone(Uuid directory) {
-    return !Directories.isReserved(directory) && !settings.directoryIds().containsValue(directory);
+    return !DirectoryIds.isReserved(directory) && !settings.directoryIds().containsValue(directory);
   }
 
   /**

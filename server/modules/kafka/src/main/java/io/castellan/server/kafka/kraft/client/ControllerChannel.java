@@ -61,7 +61,7 @@ public final class ControllerChannel implements AutoCloseable {
     }
   }
 
-  private final Controllers controllers;
+  private final ControllerFinder controllers;
   private final Lane lane;
   private final BrokerClientConfig config;
   private final Set<Call<?>> backingOff = new LinkedHashSet<>();
@@ -75,7 +75,8 @@ public final class ControllerChannel implements AutoCloseable {
    * Creates a channel, which connects on first use and gives up on a connection that is silent for
    * {@code timeoutMs}.
    */
-  public ControllerChannel(Controllers controllers, Lane lane, String clientId, int timeoutMs) {
+  public ControllerChannel(
+      ControllerFinder controllers, Lane lane, String clientId, int timeoutMs) {
     this.controllers = controllers;
     this.lane = lane;
     this.config = new BrokerClientConfig(clientId, timeoutMs, timeoutMs, MAX_RESPONSE_BYTES);

@@ -14,7 +14,7 @@ import io.castellan.server.heap.StateKind;
 import io.castellan.server.kafka.admin.TopicNames;
 import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.controller.core.PartitionLeaderElection;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.EntityConfigs;
 import io.castellan.server.kafka.kraft.image.ImageTopics;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
@@ -149,7 +149,7 @@ final class ControllerTopics extends ImageTopics {
         return;
       }
       List<Uuid> directories =
-          replicas.stream().map(id -> Directories.forNewReplica(image.brokers().get(id))).toList();
+          replicas.stream().map(id -> DirectoryIds.forNewReplica(image.brokers().get(id))).toList();
       records.add(
           new PartitionRecord(
               partition.getKey(),

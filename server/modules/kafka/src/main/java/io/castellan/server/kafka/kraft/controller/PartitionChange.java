@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.kafka.controller.core.ElectionType;
 import io.castellan.server.kafka.controller.core.PartitionLeaderElection;
 import io.castellan.server.kafka.controller.core.StalledControllerOperation;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.metadata.PartitionImage;
@@ -86,7 +86,7 @@ final class PartitionChange {
     RegisterBrokerRecord broker = image.brokers().get(replica);
     return broker != null
         && Registrations.isActive(broker)
-        && Directories.isOnline(broker, directoryOf(replica));
+        && DirectoryIds.isOnline(broker, directoryOf(replica));
   }
 
   /**
@@ -114,15 +114,15 @@ final class PartitionChange {
       return directory;
     }
     return before.replicas().contains(replica)
-        ? Directories.of(before, replica)
-        : Directories.forNewReplica(image.brokers().get(replica));
+        ? DirectoryIds.of(before, replica)
+        : DirectoryIds.forNewReplica(image.brokers().get(replica));
   }
 
   /** Adds the record of the change to a list, unless nothing changes. Returns whether it did. */
   boolean addTo(List<MetadataRecord> records) {
     // A broker reports the lost directory for a replica that is damaged.
     before.replicas().stream()
-        .filter(id -> directoryOf(id).equals(Directories.LOST))
+        .filter(id -> directoryOf(id).equals(DirectoryIds.LOST))
         .forEach(suspects::add);
     ReplicaAssignment replicas =
         isReassigned() ? ReplicaAssignment.of(assignment.targetReplicas()) : assignment;
@@ -148,7 +148,7 @@ final class PartitionChange {
                 : (byte) (next.recovering() ? 1 : 0),
             image.version().hasDirectories()
                 ? ifChanged(
-                    Directories.of(before),
+                    DirectoryIds.of(before),
                     replicas.replicas().stream().map(this::directoryOf).toList())
                 : null,
             ifChanged(details.eligible(), next.eligible()),

@@ -7,7 +7,7 @@ import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
 import io.castellan.kafka.protocol.metadata.RegisterBrokerRecord;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.KraftFeatures;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.Registrations;
@@ -49,7 +49,7 @@ final class RegistrationCheck {
       BrokerRegistration.Request request, MetadataImage image) {
     List<Uuid> directories = request.logDirs();
     if (directories.isEmpty()
-        || directories.stream().anyMatch(Directories::isReserved)
+        || directories.stream().anyMatch(DirectoryIds::isReserved)
         || Set.copyOf(directories).size() < directories.size()) {
       return invalid("its directory IDs are missing, reserved or repeated");
     }

@@ -107,7 +107,7 @@ public final class ImageRecords {
         (byte) (details.recovering() ? 1 : 0),
         partition.leaderEpoch(),
         partition.partitionEpoch(),
-        version.hasDirectories() ? Directories.of(partition) : List.of(),
+        version.hasDirectories() ? DirectoryIds.of(partition) : List.of(),
         details.eligible().isEmpty() ? null : details.eligible(),
         details.lastKnownEligible().isEmpty() ? null : details.lastKnownEligible());
   }

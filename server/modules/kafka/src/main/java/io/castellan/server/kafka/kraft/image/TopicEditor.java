@@ -209,7 +209,7 @@ final class TopicEditor {
     List<Integer> failed = new ArrayList<>(0);
     for (int i = 0; i < details.directories().size(); i++) {
       RegisterBrokerRecord broker = brokers.apply(replicas.get(i));
-      if (broker != null && !Directories.isOnline(broker, details.directories().get(i))) {
+      if (broker != null && !DirectoryIds.isOnline(broker, details.directories().get(i))) {
         failed.add(replicas.get(i));
       }
     }

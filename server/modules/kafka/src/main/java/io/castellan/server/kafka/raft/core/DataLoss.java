@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.raft.core;
 
-/** What a controller may have lost while it was down. See {@link Rejoin}. */
+/** What a controller may have lost while it was down. See {@link RejoinGuard}. */
 public enum DataLoss {
   NONE,
 

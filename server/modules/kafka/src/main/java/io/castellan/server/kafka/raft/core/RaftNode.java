@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * One member of the quorum, voter or observer. It holds the epoch and the leader, and passes the
- * work to {@link Elector}, {@link Fetcher} and, while it leads, {@link Leader}.
+ * work to {@link RaftElector}, {@link RaftFetcher} and, while it leads, {@link RaftLeader}.
  *
  * <p>The owner calls {@link #poll} after every run of other calls and responses, and when the time
  * that it returned has come. Times are monotonic and not negative. Not thread-safe.
@@ -36,10 +36,10 @@ public final class RaftNode {
   final LogState log;
   final RaftStorage storage;
   final LongSupplier wallClockMs;
-  final Elector elector;
-  final Rejoin rejoin;
+  final RaftElector elector;
+  final RejoinGuard rejoin;
   private final RaftNetwork network;
-  private final Fetcher fetcher;
+  private final RaftFetcher fetcher;
   private final VoterSet staticVoters;
 
   /** The time of the event that is being handled. */
@@ -60,7 +60,7 @@ public final class RaftNode {
    * it fsyncs them, so one that resumed its epoch after a crash could write different records at
    * the same offset and epoch.
    */
-  private @Nullable Leader leader;
+  private @Nullable RaftLeader leader;
 
   private long highWatermark = -1;
   private long committedOffset;
@@ -96,9 +96,9 @@ public final class RaftNode {
     this.state = stored.epoch() < log.end().epoch() ? ElectionState.of(log.end().epoch()) : stored;
     this.stored = stored;
     this.committedOffset = log.snapshot().offset();
-    this.elector = new Elector(this, random);
-    this.fetcher = new Fetcher(this);
-    this.rejoin = new Rejoin(this, loss);
+    this.elector = new RaftElector(this, random);
+    this.fetcher = new RaftFetcher(this);
+    this.rejoin = new RejoinGuard(this, loss);
   }
 
   /** Starts the timers. */
@@ -273,7 +273,7 @@ public final class RaftNode {
     if (leader == null) {
       elector.poll();
     }
-    Leader current = leader;
+    RaftLeader current = leader;
     if (current != null) {
       nextMs = Math.min(nextMs, current.poll());
     }
@@ -328,7 +328,7 @@ public final class RaftNode {
   }
 
   void resign(String reason) {
-    Leader former = leader;
+    RaftLeader former = leader;
     if (former == null) {
       return;
     }
@@ -360,7 +360,7 @@ public final class RaftNode {
   }
 
   private void transition(ElectionState next, Map<String, HostPort> endpoints) {
-    Leader former = leader;
+    RaftLeader former = leader;
     leader = null;
     setState(next);
     leaderEndpoints.clear();
@@ -398,7 +398,7 @@ public final class RaftNode {
     setState(new ElectionState(epoch, id(), config.self()));
     persist();
     LOG.info("Elected as the quorum's leader epoch={} votes={}", epoch, grantingVoters);
-    Leader elected = new Leader(this);
+    RaftLeader elected = new RaftLeader(this);
     leader = elected;
     elected.begin(grantingVoters);
   }

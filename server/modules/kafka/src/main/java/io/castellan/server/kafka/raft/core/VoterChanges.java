@@ -32,14 +32,14 @@ final class VoterChanges {
   }
 
   private final RaftNode node;
-  private final Leader leader;
+  private final RaftLeader leader;
 
   /** What static voters have reported about themselves, which an upgrade writes to the log. */
   private final Map<Integer, Voter> reported = new HashMap<>();
 
   private @Nullable Change pending;
 
-  VoterChanges(RaftNode node, Leader leader) {
+  VoterChanges(RaftNode node, RaftLeader leader) {
     this.node = node;
     this.leader = leader;
     reported.put(node.id(), node.config.asVoter());

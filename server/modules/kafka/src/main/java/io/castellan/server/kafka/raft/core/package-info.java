@@ -8,12 +8,13 @@
  * watermark, which is the offset after the last committed record.
  *
  * <p>Safety rests on five rules. A voter votes once in an epoch, and only for a log that is at
- * least as up to date as its own ({@code Elector}). The epoch and vote are on disk before a message
- * depends on them, and a controller fsyncs its log before it fetches ({@code RaftNode}). A leader
- * counts only replicas whose logs match its own, and commits only through a record of its own epoch
- * ({@code Leader}). A follower stops rather than truncate what it knows to be committed ({@code
- * Fetcher}). The voters change by one at a time ({@code VoterChanges}). All five assume that a disk
- * keeps what was fsynced; {@code Rejoin} covers a controller that finds that its disk did not.
+ * least as up to date as its own ({@code RaftElector}). The epoch and vote are on disk before a
+ * message depends on them, and a controller fsyncs its log before it fetches ({@code RaftNode}). A
+ * leader counts only replicas whose logs match its own, and commits only through a record of its
+ * own epoch ({@code RaftLeader}). A follower stops rather than truncate what it knows to be
+ * committed ({@code RaftFetcher}). The voters change by one at a time ({@code VoterChanges}). All
+ * five assume that a disk keeps what was fsynced; {@code RejoinGuard} covers a controller that
+ * finds that its disk did not.
  *
  * <p>In the server, every mutable object of this package is owned by the quorum lane.
  */

@@ -296,7 +296,7 @@ final class DiskCache {
 
   private final class Entry {
     final Key key;
-    final Download<Path> download;
+    final SharedDownload<Path> download;
     final long createdNanos = System.nanoTime();
 
     /** The open handles, the readers that wait, and a background download. */
@@ -310,7 +310,7 @@ final class DiskCache {
     Entry(Key key, int size, Loader loader) {
       this.key = key;
       this.size = size;
-      this.download = new Download<>(() -> load(loader));
+      this.download = new SharedDownload<>(() -> load(loader));
     }
 
     private Path load(Loader loader) throws IOException {

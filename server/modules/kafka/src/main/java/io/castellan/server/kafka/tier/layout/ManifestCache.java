@@ -37,7 +37,7 @@ final class ManifestCache {
   private final @Nullable KeyRing keyRing;
   private final Executor downloads;
   private final Map<Uuid, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
-  private final Map<Uuid, Download<Entry>> loading = new HashMap<>();
+  private final Map<Uuid, SharedDownload<Entry>> loading = new HashMap<>();
   private long usedBytes;
 
   ManifestCache(ObjectStore store, ObjectKeys keys, @Nullable KeyRing keyRing, Executor downloads) {
@@ -48,13 +48,14 @@ final class ManifestCache {
   }
 
   Entry get(RemoteSegment segment) throws IOException {
-    Download<Entry> download;
+    SharedDownload<Entry> download;
     synchronized (this) {
       Entry entry = entries.get(segment.id());
       if (entry != null) {
         return entry;
       }
-      download = loading.computeIfAbsent(segment.id(), id -> new Download<>(() -> load(segment)));
+      download =
+          loading.computeIfAbsent(segment.id(), id -> new SharedDownload<>(() -> load(segment)));
     }
     return download.await();
   }
@@ -65,7 +66,7 @@ final class ManifestCache {
    */
   void prefetch(RemoteSegment segment, Consumer<Entry> action) {
     Entry cached;
-    Download<Entry> download = new Download<>(() -> load(segment));
+    SharedDownload<Entry> download = new SharedDownload<>(() -> load(segment));
     synchronized (this) {
       cached = entries.get(segment.id());
       if (cached == null

@@ -17,9 +17,9 @@ import org.jspecify.annotations.Nullable;
 final class PartitionReader {
   final int index;
   private final MetadataCursor cursor = new MetadataCursor();
-  private final Retry start;
-  private final Retry end;
-  private final Retry fetches;
+  private final RequestRetry start;
+  private final RequestRetry end;
+  private final RequestRetry fetches;
 
   /** The epoch of the last leader that has confirmed that it has the applied records. */
   private int confirmedEpoch = -1;
@@ -32,9 +32,9 @@ final class PartitionReader {
 
   PartitionReader(int index, Lane lane) {
     this.index = index;
-    this.start = new Retry(lane);
-    this.end = new Retry(lane);
-    this.fetches = new Retry(lane);
+    this.start = new RequestRetry(lane);
+    this.end = new RequestRetry(lane);
+    this.fetches = new RequestRetry(lane);
   }
 
   /** Returns the cache, or null while it may lack segments. */
@@ -116,7 +116,7 @@ final class PartitionReader {
   }
 
   /** Returns the request that is failing, if one is. */
-  Retry failing() {
+  RequestRetry failing() {
     return start.cause() != null ? start : end.cause() != null ? end : fetches;
   }
 }

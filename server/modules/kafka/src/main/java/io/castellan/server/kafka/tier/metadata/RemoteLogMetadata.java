@@ -48,7 +48,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
   private final LogCluster cluster;
   private final Lane lane;
   private final MetadataClient client;
-  private final Retry creation;
+  private final RequestRetry creation;
 
   /** The watched partitions and the readers, by metadata partition. */
   private final Map<Integer, Set<RemotePartition>> watched = new HashMap<>();
@@ -94,7 +94,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
         new MetadataClient(
             id -> consumer.dial(id, name + "_consumer"),
             id -> producer.dial(id, name + "_producer"));
-    this.creation = new Retry(lane);
+    this.creation = new RequestRetry(lane);
     // Every task ends in a poll, so an empty one wakes the lane.
     lane.execute(() -> lane.onDrained(this::poll));
     cluster.onChange(() -> lane.execute(() -> {}));
@@ -276,7 +276,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
     publishProblem();
     if (!timerSet && isWaiting()) {
       timerSet = true;
-      lane.schedule(Retry.BACKOFF_MS, () -> timerSet = false);
+      lane.schedule(RequestRetry.BACKOFF_MS, () -> timerSet = false);
     }
   }
 
@@ -456,7 +456,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
     final int index;
     private final @Nullable MetadataEvent write;
     private final long startMs = lane.clock().monotonicMs();
-    private Retry request = new Retry(lane);
+    private RequestRetry request = new RequestRetry(lane);
     private @Nullable PartitionReader reader;
 
     /** The reader's position before the first request, or -1. */
@@ -473,7 +473,7 @@ public final class RemoteLogMetadata implements AutoCloseable {
       if (current != reader) {
         reader = current;
         positionBefore = -1;
-        request = new Retry(lane); // An offset in a log that has lost records means nothing.
+        request = new RequestRetry(lane); // An offset in a log that has lost records means nothing.
       }
       String badRecord = current.badRecord();
       if (badRecord != null) {

@@ -50,15 +50,15 @@ public final class S3Store implements ObjectStore {
   public void put(
       String key, FileChannel source, long position, long length, UploadThrottle throttle)
       throws IOException {
-    put(key, Payload.of(source, position, length), throttle);
+    put(key, UploadBody.of(source, position, length), throttle);
   }
 
   @Override
   public void put(String key, byte[] content, UploadThrottle throttle) throws IOException {
-    put(key, Payload.of(content), throttle);
+    put(key, UploadBody.of(content), throttle);
   }
 
-  private void put(String key, Payload content, UploadThrottle throttle) throws IOException {
+  private void put(String key, UploadBody content, UploadThrottle throttle) throws IOException {
     VerifiedUpload upload = new VerifiedUpload(caller, config, key, content, throttle);
     try {
       upload.run();

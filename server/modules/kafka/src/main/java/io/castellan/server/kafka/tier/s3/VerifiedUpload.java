@@ -33,7 +33,7 @@ final class VerifiedUpload {
   private final S3Caller caller;
   private final S3Config config;
   private final String key;
-  private final Payload content;
+  private final UploadBody content;
   private final UploadThrottle throttle;
   private final @Nullable String storageClass;
   private boolean vouched = true;
@@ -44,7 +44,7 @@ final class VerifiedUpload {
   @Nullable IOException cancellation;
 
   VerifiedUpload(
-      S3Caller caller, S3Config config, String key, Payload content, UploadThrottle throttle) {
+      S3Caller caller, S3Config config, String key, UploadBody content, UploadThrottle throttle) {
     this.caller = caller;
     this.config = config;
     this.key = key;

@@ -12,7 +12,7 @@ import io.castellan.server.auth.Principal;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ElectionType;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.ImageRecords;
 import io.castellan.server.kafka.kraft.image.MetadataImage;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
@@ -156,7 +156,7 @@ class ControllerSimulationTest {
                           List.of(
                               new AssignReplicasToDirs.Request.DirectoryData(
                                   random.nextInt(4) == 0
-                                      ? Directories.LOST
+                                      ? DirectoryIds.LOST
                                       : ControllerFixture.directory(replica, random.nextInt(2)),
                                   List.of(
                                       new AssignReplicasToDirs.Request.TopicData(

@@ -16,7 +16,7 @@ import io.castellan.server.kafka.admin.FinalizedFeatureUpdate;
 import io.castellan.server.kafka.admin.KafkaAdminApiError;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.StalledControllerOperation;
-import io.castellan.server.kafka.kraft.image.Directories;
+import io.castellan.server.kafka.kraft.image.DirectoryIds;
 import io.castellan.server.kafka.kraft.image.Registrations;
 import io.castellan.server.kafka.metadata.PartitionImage;
 import io.castellan.server.kafka.metadata.ReplicaAssignment;
@@ -160,7 +160,7 @@ class ControllerTest {
   @Test
   void aReplicaThatIsReportedLostIsNotEligible() {
     controller.fence(3);
-    assign(2, Directories.LOST);
+    assign(2, DirectoryIds.LOST);
     assertState(controller, 1, List.of(1), List.of());
   }
 
@@ -169,8 +169,8 @@ class ControllerTest {
     controller.fence(3);
     controller.alterIsr("t", List.of(1));
     Uuid topic = requireNonNull(controller.image().cluster().topic("t")).id();
-    List<Uuid> directories = new ArrayList<>(Directories.of(controller.partition("t")));
-    directories.set(1, Directories.LOST);
+    List<Uuid> directories = new ArrayList<>(DirectoryIds.of(controller.partition("t")));
+    directories.set(1, DirectoryIds.LOST);
     controller.writer.append(
         List.of(
             new PartitionChangeRecord(

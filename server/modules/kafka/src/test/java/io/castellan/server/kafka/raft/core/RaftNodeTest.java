@@ -254,7 +254,7 @@ class RaftNodeTest {
     quorum = new SimulatedQuorum(1, 1, 2, true);
     quorum.startAll();
     Member observer = quorum.member(2);
-    Rejoin rejoin = observer.running().rejoin;
+    RejoinGuard rejoin = observer.running().rejoin;
     assertTrue(rejoin.isActive());
     quorum.sim.runUntil("a fetch by name", 5000, () -> rejoin.fetchKey().equals(observer.key));
     // That fetch lets the leader add it as a voter, and its response may never arrive.

@@ -48,7 +48,7 @@ class RaftSimulationTest {
         elections > 3 * SEEDS && truncations > 0 && installs > 0, "the faults were too mild");
   }
 
-  /** Checks the simulation itself, and that {@link Rejoin} is needed. */
+  /** Checks the simulation itself, and that {@link RejoinGuard} is needed. */
   @Test
   void aWipedVoterThatVotesAtOnceBreaksAnInvariant() {
     AssertionError violation =

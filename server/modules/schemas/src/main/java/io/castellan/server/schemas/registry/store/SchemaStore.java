@@ -45,7 +45,7 @@ public final class SchemaStore implements AutoCloseable {
   private static final int MAX_BACKOFF_MS = 100;
 
   private final SchemasTopic topic;
-  private final Follower follower;
+  private final SchemasFollower follower;
   private final String group;
   private final StateBudget budget;
   private final Clock clock;
@@ -67,7 +67,7 @@ public final class SchemaStore implements AutoCloseable {
       StateBudget budget,
       Clock clock) {
     this.topic = new SchemasTopic(topic, brokers);
-    this.follower = new Follower(this.topic, budget, clock);
+    this.follower = new SchemasFollower(this.topic, budget, clock);
     this.group = group;
     this.budget = budget;
     this.clock = clock;
@@ -76,7 +76,7 @@ public final class SchemaStore implements AutoCloseable {
 
   /** Returns the state as it is, or null until the topic has been loaded. */
   public @Nullable RegistryState state() {
-    Follower.Snapshot snapshot = follower.snapshot();
+    SchemasFollower.Snapshot snapshot = follower.snapshot();
     return snapshot == null ? null : snapshot.state();
   }
 
@@ -115,8 +115,8 @@ public final class SchemaStore implements AutoCloseable {
     }
   }
 
-  private Follower.Snapshot sync() throws IOException {
-    Follower.Snapshot snapshot = follower.sync();
+  private SchemasFollower.Snapshot sync() throws IOException {
+    SchemasFollower.Snapshot snapshot = follower.sync();
     if (!snapshot.exists() && snapshot.state().lacksIds()) {
       sharedAtMs = clock.monotonicMs() + SHARING_MS;
     }
@@ -124,7 +124,7 @@ public final class SchemaStore implements AutoCloseable {
   }
 
   /** Puts the highest id back into a topic that has lost it, for the nodes that never saw it. */
-  private void shareMaxId(Follower.Snapshot snapshot) {
+  private void shareMaxId(SchemasFollower.Snapshot snapshot) {
     if (!snapshot.exists() || !snapshot.state().lacksIds()) {
       return;
     }
@@ -152,7 +152,7 @@ public final class SchemaStore implements AutoCloseable {
     String reason = "it is being loaded, or too many requests are waiting for it";
     for (int failures = 0; sent != null || clock.monotonicMs() < deadlineMs; ) {
       try {
-        Follower.Snapshot snapshot = sync();
+        SchemasFollower.Snapshot snapshot = sync();
         if (sent != null && follower.sawAwaitedWrite()) {
           return sent.result();
         } else if (sent != null && clock.monotonicMs() >= deadlineMs) {
@@ -208,7 +208,7 @@ public final class SchemaStore implements AutoCloseable {
    * Returns whether an id may be unknown only because this broker has yet to learn of the topic.
    */
   public boolean mayLackTopic(RegistryException refusal) {
-    Follower.Snapshot snapshot = follower.snapshot();
+    SchemasFollower.Snapshot snapshot = follower.snapshot();
     return refusal.code() == RegistryException.NO_SCHEMA
         && (snapshot == null || !snapshot.exists());
   }

@@ -1,0 +1,350 @@
+package io.castellan.server.amqp.management;
+
+import io.castellan.server.amqp.broker.AmqpBroker;
+import io.castellan.server.amqp.connection.ConnectionInfo;
+import io.castellan.server.amqp.connection.ConnectionInfo.ChannelInfo;
+import io.castellan.server.amqp.definition.Definition.Parameter;
+import io.castellan.server.amqp.definition.Definition.Queue;
+import io.castellan.server.amqp.definition.QueueType;
+import io.castellan.server.amqp.queue.QueueStats;
+import io.castellan.server.http.HttpCall;
+import io.castellan.server.metrics.CastellanVersion;
+import io.castellan.server.metrics.MetricDescriptor;
+import io.castellan.server.metrics.MetricLabels;
+import io.castellan.server.metrics.MetricType;
+import io.castellan.server.metrics.MetricsSnapshot;
+import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import java.util.AbstractList;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
+
+/** One scrape of this node, with the names of RabbitMQ's Prometheus plug-in. It blocks. */
+final class AmqpScrape {
+  private record Owned(Queue queue, QueueStats stats) {}
+
+  private record Open(ConnectionInfo connection, ChannelInfo channel) {}
+
+  private final AmqpBroker broker;
+  private final NodeReporter reporter;
+  private final List<MetricsSnapshot.Family> families = new ArrayList<>();
+  private boolean perObject;
+  private String prefix = "rabbitmq_";
+
+  AmqpScrape(AmqpBroker broker, NodeReporter reporter) {
+    this.broker = broker;
+    this.reporter = reporter;
+  }
+
+  void serve(HttpCall call) {
+    if (!call.path().matches("/metrics(/|/per-object|/detailed)?")) {
+      call.respond(404, "text/plain", "Not found. Metrics are served at /metrics\n");
+      return;
+    }
+    boolean detailed = call.path().endsWith("/detailed");
+    perObject =
+        detailed || call.path().endsWith("/per-object") || broker.config().prometheusPerObject();
+    List<String> vhosts = detailed ? call.parameters().getOrDefault("vhost", List.of()) : List.of();
+    call.respondInChunks(
+        PrometheusExposition.CONTENT_TYPE,
+        PrometheusExposition.format(read(detailed, vhosts), !detailed).chunks());
+  }
+
+  /** Returns the node's sums, which name no queue or client, whatever the config says. */
+  MetricsSnapshot sums() {
+    return read(false, List.of());
+  }
+
+  private MetricsSnapshot read(boolean detailed, List<String> vhosts) {
+    addIdentity(detailed ? "detailed" : perObject ? "per-object" : "aggregated");
+    List<Owned> queues =
+        BlockingWait.result(reporter.queues()).queues().stream()
+            .flatMap(
+                owned ->
+                    Stream.ofNullable(broker.definitions().queue(owned.id()))
+                        .map(queue -> new Owned(queue, owned.stats())))
+            .filter(
+                owned ->
+                    owned.queue.type() != QueueType.DELAY
+                        && (vhosts.isEmpty() || vhosts.contains(owned.queue.vhost())))
+            .toList();
+    if (detailed) {
+      prefix = "rabbitmq_detailed_";
+      addQueues(queues);
+    } else {
+      List<ConnectionInfo> connections = BlockingWait.result(reporter.connections().describe());
+      addNode(reporter.node());
+      addTotals(reporter.counts(connections, false), queues.size());
+      addQueues(queues);
+      addClients(connections);
+    }
+    return new MetricsSnapshot(families);
+  }
+
+  private void addIdentity(String endpoint) {
+    String id =
+        broker.definitions().get(Parameter.key("", "", Parameter.CLUSTER_ID))
+                instanceof Parameter parameter
+            ? parameter.json().replace("\"", "")
+            : "";
+    add(
+        "identity_info",
+        "The node and its cluster",
+        MetricLabels.of(
+            "rabbitmq_node",
+            broker.self().name(),
+            "rabbitmq_cluster",
+            broker.clusterName(),
+            "rabbitmq_cluster_permanent_id",
+            id,
+            "rabbitmq_endpoint",
+            endpoint),
+        1);
+    add(
+        "build_info",
+        "The versions",
+        MetricLabels.of(
+            "rabbitmq_version",
+            AmqpBroker.RABBITMQ_VERSION,
+            "product_name",
+            "Castellan",
+            "product_version",
+            CastellanVersion.TEXT),
+        1);
+  }
+
+  private void addNode(NodeReporter.NodeReport node) {
+    add("erlang_uptime_seconds", "Time since the process started", node.uptimeMs() / 1000.0);
+    add("process_open_fds", "Open file descriptors", node.openFiles());
+    add("process_max_fds", "Limit of file descriptors", node.maxFiles());
+    add(
+        "process_resident_memory_bytes",
+        "Memory that counts against the watermark",
+        node.memoryUsed());
+    add("resident_memory_limit_bytes", "Memory watermark", node.memoryLimit());
+    add("disk_space_available_bytes", "Free disk space", node.diskFree());
+    add(
+        "disk_space_available_limit_bytes",
+        "Free disk space below which publishers are blocked",
+        node.diskLimit());
+    add("alarms_memory_used_watermark", "1 during a memory alarm", node.memoryAlarm() ? 1 : 0);
+    add("alarms_free_disk_space_watermark", "1 during a disk alarm", node.diskAlarm() ? 1 : 0);
+    add(
+        "unreachable_cluster_peers_count",
+        "Members that are not running",
+        broker.members().all().size() - broker.members().running().size());
+  }
+
+  private void addTotals(StatTotals tally, int queues) {
+    add("queues", "Queues that this node owns", queues);
+    addEach(tally, StatGroup.OBJECTS, MetricLabels.NONE, "connections", "channels", "consumers");
+    addEach(
+        tally,
+        StatGroup.CHURN,
+        MetricLabels.NONE,
+        "connections_opened_total",
+        "connections_closed_total",
+        "channels_opened_total",
+        "channels_closed_total",
+        "queues_created_total",
+        "queues_deleted_total",
+        "queues_declared_total");
+    MetricLabels protocol = MetricLabels.of("protocol", "amqp091");
+    add("global_consumers", "Consumers", protocol, tally.get(StatGroup.OBJECTS.ofCluster())[2]);
+    addEach(
+        tally,
+        StatGroup.TRAFFIC,
+        protocol,
+        Stream.of(
+                "received",
+                "confirmed",
+                "unroutable_returned",
+                "unroutable_dropped",
+                "delivered_consume_manual_ack",
+                "delivered_consume_auto_ack",
+                "delivered_get_manual_ack",
+                "delivered_get_auto_ack",
+                "get_empty",
+                "redelivered",
+                "acknowledged",
+                "delivered")
+            .map(name -> "global_messages_" + name + "_total")
+            .toArray(String[]::new));
+    long[] traffic = tally.get(StatGroup.TRAFFIC.ofCluster());
+    add(
+        "global_messages_routed_total",
+        "Messages that reached a queue",
+        protocol,
+        traffic[0] - traffic[2] - traffic[3]);
+    List<Map.Entry<StatGroup.Key, long[]>> exchanges =
+        tally.all().entrySet().stream()
+            .filter(entry -> entry.getKey().stat() == StatGroup.EXCHANGE)
+            .toList();
+    new Group<>(
+            exchanges,
+            entry ->
+                MetricLabels.of("vhost", entry.getKey().vhost(), "exchange", entry.getKey().name()))
+        .add(
+            "exchange_messages_published_total",
+            "Messages published to the exchange",
+            entry -> entry.getValue()[0]);
+  }
+
+  private void addEach(StatTotals tally, StatGroup stat, MetricLabels labels, String... names) {
+    long[] values = tally.get(stat.ofCluster());
+    for (int i = 0; i < names.length; i++) {
+      add(
+          names[i],
+          "The management API's " + stat.names().get(i) + " on this node",
+          labels,
+          values[i]);
+    }
+  }
+
+  private void addQueues(List<Owned> owned) {
+    Group<Owned> queues =
+        new Group<>(owned, q -> MetricLabels.of("vhost", q.queue.vhost(), "queue", q.queue.name()));
+    queues.add(
+        "queue_messages",
+        "Ready and unacknowledged messages",
+        q -> q.stats.ready() + q.stats.unacked());
+    queues.add(
+        "queue_messages_ready", "Messages that are ready for delivery", q -> q.stats.ready());
+    queues.add("queue_messages_unacked", "Unacknowledged messages", q -> q.stats.unacked());
+    queues.add(
+        "queue_messages_bytes",
+        "Bytes of all bodies",
+        q -> q.stats.readyBytes() + q.stats.unackedBytes());
+    queues.add(
+        "queue_messages_ready_bytes", "Bytes of the ready bodies", q -> q.stats.readyBytes());
+    queues.add(
+        "queue_messages_unacked_bytes",
+        "Bytes of the unacknowledged bodies",
+        q -> q.stats.unackedBytes());
+    queues.add("queue_consumers", "Consumers of the queue", q -> q.stats.consumers());
+    queues.add("queue_process_memory_bytes", "Heap of the queue", q -> q.stats.heapBytes());
+    queues.add(
+        "queue_messages_published_total", "Messages added to the queue", q -> q.stats.published());
+    queues.add(
+        "queue_messages_delivered_ack_total",
+        "Messages that the queue has delivered",
+        q -> q.stats.delivered());
+    queues.add(
+        "queue_messages_redelivered_total",
+        "Messages that the queue has delivered again",
+        q -> q.stats.redelivered());
+    queues.add(
+        "queue_messages_acked_total", "Messages acknowledged to the queue", q -> q.stats.acked());
+    if (perObject) {
+      new Group<>(
+              owned,
+              q ->
+                  queues
+                      .labels
+                      .apply(q)
+                      .with("queue_type", "rabbit_" + q.queue.type().label() + "_queue")
+                      .with("membership", "leader"))
+          .add("queue_info", "The queue's type", q -> 1);
+    }
+  }
+
+  private void addClients(List<ConnectionInfo> open) {
+    Group<ConnectionInfo> connections =
+        new Group<>(open, c -> MetricLabels.of("channel", c.name()));
+    connections.add(
+        "connection_incoming_bytes_total", "Bytes received", ConnectionInfo::receivedBytes);
+    connections.add("connection_outgoing_bytes_total", "Bytes sent", ConnectionInfo::sentBytes);
+    connections.add("connection_channels", "Channels of the connection", c -> c.channels().size());
+    List<Open> all =
+        open.stream()
+            .flatMap(c -> c.channels().stream().map(channel -> new Open(c, channel)))
+            .toList();
+    Group<Open> channels =
+        new Group<>(
+            all,
+            c -> MetricLabels.of("channel", c.connection.name() + " (" + c.channel.number() + ")"));
+    channels.add(
+        "channel_consumers", "Consumers of the channel", c -> c.channel.consumers().size());
+    channels.add("channel_messages_unacked", "Unacknowledged deliveries", c -> c.channel.unacked());
+    channels.add(
+        "channel_messages_unconfirmed", "Unconfirmed publishes", c -> c.channel.unconfirmed());
+    channels.add(
+        "channel_messages_uncommitted",
+        "Publishes of the open transaction",
+        c -> c.channel.uncommitted());
+    channels.add("channel_prefetch", "Global prefetch limit", c -> c.channel.globalPrefetch());
+    channels.add("consumer_prefetch", "Prefetch limit of new consumers", c -> c.channel.prefetch());
+    List<String> traffic =
+        List.of(
+            "messages_published",
+            "messages_confirmed",
+            "messages_unroutable_returned",
+            "messages_unroutable_dropped",
+            "messages_delivered_ack",
+            "messages_delivered",
+            "get_ack",
+            "get",
+            "get_empty",
+            "messages_redelivered",
+            "messages_acked");
+    for (int i = 0; i < traffic.size(); i++) {
+      int index = i;
+      channels.add(
+          "channel_" + traffic.get(i) + "_total",
+          "The management API's " + StatGroup.CHANNEL.names().get(i) + " of open channels",
+          c -> StatGroup.totals(c.channel.traffic())[index]);
+    }
+  }
+
+  private void add(String name, String help, Number value) {
+    add(name, help, MetricLabels.NONE, value);
+  }
+
+  private void add(String name, String help, MetricLabels labels, Number value) {
+    addFamily(name, help, List.of(new MetricsSnapshot.Sample(labels, value)));
+  }
+
+  private void addFamily(String name, String help, List<MetricsSnapshot.Sample> samples) {
+    families.add(
+        new MetricsSnapshot.Family(
+            MetricDescriptor.of(prefix + name, help),
+            name.endsWith("_total") ? MetricType.COUNTER : MetricType.GAUGE,
+            samples));
+  }
+
+  /** Objects whose metrics are one sum, or one sample each that is made as it is sent. */
+  private final class Group<T> {
+    private final List<T> objects;
+    private final Function<T, MetricLabels> labels;
+
+    Group(List<T> objects, Function<T, MetricLabels> labels) {
+      this.objects = objects;
+      this.labels = labels;
+    }
+
+    void add(String name, String help, ToLongFunction<T> value) {
+      if (!perObject) {
+        AmqpScrape.this.add(name, help, objects.stream().mapToLong(value).sum());
+        return;
+      }
+      addFamily(
+          name,
+          help,
+          new AbstractList<>() {
+            @Override
+            public MetricsSnapshot.Sample get(int index) {
+              return new MetricsSnapshot.Sample(
+                  labels.apply(objects.get(index)), value.applyAsLong(objects.get(index)));
+            }
+
+            @Override
+            public int size() {
+              return objects.size();
+            }
+          });
+    }
+  }
+}

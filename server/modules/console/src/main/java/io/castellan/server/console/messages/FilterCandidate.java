@@ -1,0 +1,70 @@
+package io.castellan.server.console.messages;
+
+import io.castellan.kafka.protocol.record.Record;
+import io.netty.buffer.ByteBuf;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/** A record that a filter examines. Its key and value are decoded once, and only if needed. */
+final class FilterCandidate {
+  private final int partition;
+  private final Record record;
+  private final Field key;
+  private final Field value;
+
+  /** The key or the value. */
+  static final class Field {
+    private final @Nullable ByteBuf bytes;
+    private @Nullable Supplier<@Nullable Decoded> decoder;
+    private @Nullable String decoded;
+
+    private Field(@Nullable ByteBuf bytes, Supplier<@Nullable Decoded> decoder) {
+      this.bytes = bytes;
+      this.decoder = decoder;
+    }
+
+    @Nullable ByteBuf bytes() {
+      return bytes;
+    }
+
+    /** Returns the decoded text, or null if the console shows the stored bytes. */
+    @Nullable String decoded() {
+      if (decoder != null) {
+        Decoded result = decoder.get();
+        decoded = result == null ? null : result.text();
+        decoder = null;
+      }
+      return decoded;
+    }
+
+    /** Returns the decoded text, or else the bytes as UTF-8; null for a null field. */
+    @Nullable String text() {
+      String text = decoded();
+      return text != null || bytes == null ? text : bytes.toString(StandardCharsets.UTF_8);
+    }
+  }
+
+  FilterCandidate(int partition, Record record, RecordDecoder decoder) {
+    this.partition = partition;
+    this.record = record;
+    key = new Field(record.key(), () -> decoder.key(StoredFields.of(record)));
+    value = new Field(record.value(), () -> decoder.value(StoredFields.of(record)));
+  }
+
+  int partition() {
+    return partition;
+  }
+
+  Record record() {
+    return record;
+  }
+
+  Field key() {
+    return key;
+  }
+
+  Field value() {
+    return value;
+  }
+}
