@@ -33,7 +33,7 @@ final class TempSegmentFileCleaner {
     if (files.stream().noneMatch(TempSegmentFileCleaner::isLeftover)) {
       // Fast path: with no leftover temporary files, one directory listing is enough. This matters
       // because a broker loads thousands of logs before it can serve requests.
-      return deleteOrphansAndListLogFiles(directory, files);
+      return deleteOrphansAndListLogFiles(directory, files, files);
     }
     long lowestCleaned = Long.MAX_VALUE;
     for (Path file : files) {
@@ -65,7 +65,7 @@ final class TempSegmentFileCleaner {
       }
     }
     completeSwaps(directory, swaps);
-    return deleteOrphansAndListLogFiles(directory, list(directory));
+    return deleteOrphansAndListLogFiles(directory, list(directory), files);
   }
 
   /** Returns a directory's {@code .log} files in offset order, without modifying anything. */
@@ -130,7 +130,8 @@ final class TempSegmentFileCleaner {
     }
   }
 
-  private static List<Path> deleteOrphansAndListLogFiles(Path directory, List<Path> files) {
+  private static List<Path> deleteOrphansAndListLogFiles(
+      Path directory, List<Path> files, List<Path> filesAtStartup) {
     List<Path> logs = new ArrayList<>();
     List<Path> orphans = new ArrayList<>();
     for (Path file : files) {
@@ -147,16 +148,18 @@ final class TempSegmentFileCleaner {
       }
     }
     for (Path orphan : orphans) {
-      // Retention and truncation remove segments only at the ends of a log.
+      long offset = Objects.requireNonNull(SegmentFiles.offsetOf(orphan.getFileName().toString()));
+      // Retention and truncation remove segments only at the ends of a log. Compaction removes them
+      // anywhere, and renames the log file before the indexes.
       if (!logs.isEmpty()
+          && !filesAtStartup.contains(
+              SegmentFiles.path(directory, offset, SegmentFiles.LOG + SegmentFiles.DELETED))
           && orphan.compareTo(logs.get(0)) > 0
           && orphan.compareTo(logs.get(logs.size() - 1)) < 0) {
         LOG.warn(
             "Segment was deleted, and its records are lost unless another replica is in sync index={}",
             orphan);
-        ReplicaDataLossMarkerFile.lowerTo(
-            directory,
-            Objects.requireNonNull(SegmentFiles.offsetOf(orphan.getFileName().toString())));
+        ReplicaDataLossMarkerFile.lowerTo(directory, offset);
       } else {
         LOG.warn("Deleting an orphaned index file that has no log file file={}", orphan);
       }
