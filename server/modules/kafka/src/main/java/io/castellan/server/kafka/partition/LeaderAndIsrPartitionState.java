@@ -4,6 +4,7 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.common.TopicPartition;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /**
  * The state of one partition in a LeaderAndIsr request from the controller.
@@ -20,6 +21,7 @@ import java.util.Map;
  * @param topicConfig the overrides from the topic's config znode
  * @param addingReplicas the replicas that a reassignment is adding
  * @param removingReplicas the replicas that a reassignment is removing
+ * @param eligible the eligible leader replicas (KIP-966), which brokers know only in KRaft mode
  * @param withinEpoch whether a newer partition epoch counts without a newer leader epoch, as in
  *     KRaft mode
  */
@@ -35,6 +37,7 @@ public record LeaderAndIsrPartitionState(
     Map<String, String> topicConfig,
     List<Integer> addingReplicas,
     List<Integer> removingReplicas,
+    List<Integer> eligible,
     boolean withinEpoch) {
 
   /** Makes immutable copies of the collection arguments. */
@@ -44,6 +47,7 @@ public record LeaderAndIsrPartitionState(
     topicConfig = Map.copyOf(topicConfig);
     addingReplicas = List.copyOf(addingReplicas);
     removingReplicas = List.copyOf(removingReplicas);
+    eligible = List.copyOf(eligible);
   }
 
   /** Creates the state that a LeaderAndIsr request carries. */
@@ -71,6 +75,7 @@ public record LeaderAndIsrPartitionState(
         topicConfig,
         addingReplicas,
         removingReplicas,
+        List.of(),
         false);
   }
 
@@ -100,11 +105,12 @@ public record LeaderAndIsrPartitionState(
   }
 
   /**
-   * Returns true if the partition has no leader and its ISR contains another broker, which can
-   * become leader when it comes back online.
+   * Returns true if the partition has no leader, and another broker in its ISR or ELR can become
+   * leader when it comes back online.
    */
   boolean isWaitingForOtherIsrMember(int brokerId) {
-    return leader < 0 && isr.stream().anyMatch(id -> id != brokerId);
+    return leader < 0
+        && Stream.concat(isr.stream(), eligible.stream()).anyMatch(id -> id != brokerId);
   }
 
   boolean followsAnother(int brokerId) {

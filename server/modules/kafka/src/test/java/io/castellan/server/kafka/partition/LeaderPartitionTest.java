@@ -243,12 +243,35 @@ class LeaderPartitionTest {
     try {
       broker.applyLeaderAndIsr(ORDERS, -1, 5, List.of(SELF, 8), List.of(SELF, 8));
       broker.applyLeaderAndIsr(ORDERS, -1, 6, List.of(SELF), List.of(SELF, 8));
+      // In KRaft mode the last ISR member moves to the ELR.
+      applyLeaderless(7, List.of(8));
+      applyLeaderless(8, List.of());
     } finally {
       logger.detachAppender(lines);
     }
     assertEquals(
-        List.of(Level.WARN, Level.ERROR),
+        List.of(Level.WARN, Level.ERROR, Level.WARN, Level.ERROR),
         lines.list.stream().map(ILoggingEvent::getLevel).toList());
+  }
+
+  private void applyLeaderless(int epoch, List<Integer> eligible) {
+    List<Integer> none = List.of();
+    ReplicaManagerFixture.await(
+        broker.replicaManager.becomeLeaderOrFollower(
+            new LeaderAndIsrPartitionState(
+                ORDERS,
+                ReplicaManagerFixture.TOPIC_ID,
+                -1,
+                epoch,
+                none,
+                List.of(SELF, 8),
+                epoch,
+                false,
+                Map.of(),
+                none,
+                none,
+                eligible,
+                true)));
   }
 
   @Test

@@ -41,7 +41,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class ReplicaManagerFixture implements AutoCloseable {
   static final int BROKER = 7;
-  private static final Uuid TOPIC_ID = new Uuid(1, 2);
+  static final Uuid TOPIC_ID = new Uuid(1, 2);
 
   public final LogDirectories directories;
   public final ReplicaManager replicaManager;

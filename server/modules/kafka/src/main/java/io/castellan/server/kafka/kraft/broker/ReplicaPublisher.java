@@ -193,6 +193,7 @@ final class ReplicaPublisher {
                         config,
                         partition.details().adding(),
                         partition.details().removing(),
+                        partition.details().eligible(),
                         true))
                 .toCompletableFuture());
       }
