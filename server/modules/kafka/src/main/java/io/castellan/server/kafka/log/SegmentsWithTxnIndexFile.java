@@ -60,9 +60,12 @@ final class SegmentsWithTxnIndexFile {
     Path file = directory.resolve(FILE);
     String text = Files.exists(file) ? new CheckpointFile(file).read() : null;
     try {
-      return new SegmentsWithTxnIndexFile(
-          file,
-          text == null ? Set.of() : Set.copyOf(TextChecksum.verify(text, file).lines().toList()));
+      String lines = text == null ? "" : TextChecksum.verify(text, file);
+      // Damage can take the checksum with it.
+      if (!lines.matches("[0-9 \\n]*")) {
+        throw StorageException.corrupt(file, "it is not a list of numbers");
+      }
+      return new SegmentsWithTxnIndexFile(file, Set.copyOf(lines.lines().toList()));
     } catch (StorageException e) {
       log.warn("The list of transaction indexes is damaged; writing it again file={}", file);
       SegmentFiles.delete(file);
