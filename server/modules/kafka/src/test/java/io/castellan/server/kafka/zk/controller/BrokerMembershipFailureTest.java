@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.config.BrokerConfig;
+import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import io.castellan.server.kafka.zk.membership.ZkBrokerLifecycle;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.zk.protocol.KeeperError;
@@ -52,10 +53,7 @@ final class BrokerMembershipFailureTest extends BrokerMembershipTestBase {
         .get(10, TimeUnit.SECONDS);
     try (LoggerCapture log = new LoggerCapture(ZkBrokerLifecycle.class)) {
       zookeeper.close();
-      long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
-      while (log.lines().isEmpty() && System.nanoTime() < deadline) {
-        Thread.sleep(50);
-      }
+      ReplicaManagerFixture.await(() -> !log.lines().isEmpty());
       assertTrue(log.lines().toString().contains("Cannot reconnect to ZooKeeper"));
     } finally {
       zookeeper.start();
