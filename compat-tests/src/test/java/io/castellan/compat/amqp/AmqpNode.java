@@ -18,6 +18,7 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
@@ -38,6 +39,8 @@ public final class AmqpNode implements AutoCloseable {
 
   /** The server, then its helpers. Empty if the tests did not start the server. */
   private final List<ServerProcess> processes = new ArrayList<>();
+
+  private boolean sharesPortMapper;
 
   /** A response of the management API. */
   public record Response(int status, String body) {}
@@ -72,13 +75,40 @@ public final class AmqpNode implements AutoCloseable {
     ports.put("http", PortAllocator.free());
     AmqpNode node = new AmqpNode(product, ports);
     node.configure(directory, plugins, config);
+    return node.launchOrKill(directory);
+  }
+
+  /** Starts another node that joins this one's cluster. Close it before this one. */
+  public AmqpNode startPeer(String name, Path directory) throws IOException {
+    AmqpNode peer =
+        new AmqpNode(product, Map.of("amqp", PortAllocator.free(), "http", PortAllocator.free()));
+    String peerName = name + "@localhost";
+    peer.configure(
+        directory,
+        List.of(),
+        List.of(
+            "cluster_formation.classic_config.nodes.1 = " + environment.get("RABBITMQ_NODENAME"),
+            "cluster_formation.classic_config.nodes.2 = " + peerName));
+    peer.sharesPortMapper = true;
+    peer.environment.put("RABBITMQ_NODENAME", peerName);
+    for (String shared : List.of("CASTELLAN_NODE_REGISTRY", "ERL_EPMD_PORT")) {
+      peer.environment.compute(shared, (key, own) -> environment.get(key));
+    }
+    Files.copy(
+        Path.of(environment.getOrDefault("HOME", ""), ".erlang.cookie"),
+        directory.resolve(".erlang.cookie"),
+        StandardCopyOption.COPY_ATTRIBUTES);
+    return peer.launchOrKill(directory);
+  }
+
+  private AmqpNode launchOrKill(Path directory) throws IOException {
     try {
-      node.launch(directory);
+      launch(directory);
     } catch (IOException | RuntimeException e) {
-      node.processes.forEach(ServerProcess::kill);
+      processes.forEach(ServerProcess::kill);
       throw e;
     }
-    return node;
+    return this;
   }
 
   static AmqpNode running(Product product, int amqpPort, int httpPort) {
@@ -282,8 +312,10 @@ public final class AmqpNode implements AutoCloseable {
       processes.add(CastellanProcessLauncher.rabbitMqServer(directory, environment, ready));
     } else {
       RabbitInstallation rabbit = RabbitInstallation.find().orElseThrow();
-      environment.putAll(rabbit.environment(directory));
-      processes.add(rabbit.startPortMapper(directory, environment));
+      rabbit.environment(directory).forEach(environment::putIfAbsent);
+      if (!sharesPortMapper) {
+        processes.add(rabbit.startPortMapper(directory, environment));
+      }
       processes.add(0, rabbit.start("rabbitmq-server", directory, environment, ready));
     }
   }

@@ -20,21 +20,28 @@ public final class KafkaRequests {
   public static <R extends ApiMessage> R send(
       int port, ApiMessage request, int version, Class<R> responseType, Duration timeout)
       throws IOException {
-    RequestHeader header =
-        new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "tests", 1);
-    ByteBuffer frame =
-        RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout((int) timeout.toMillis());
-      int size = frame.remaining();
-      socket
-          .getOutputStream()
-          .write(ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(frame).array());
+      socket.getOutputStream().write(frame(request, version));
       DataInputStream in = new DataInputStream(socket.getInputStream());
       byte[] response = new byte[in.readInt()];
       in.readFully(response);
       return responseType.cast(
-          AbstractResponse.parseResponse(ByteBuffer.wrap(response), header).data());
+          AbstractResponse.parseResponse(ByteBuffer.wrap(response), header(request, version))
+              .data());
     }
+  }
+
+  /** Returns a request with its length and header. */
+  public static byte[] frame(ApiMessage request, int version) {
+    RequestHeader header = header(request, version);
+    ByteBuffer bytes =
+        RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
+    int size = bytes.remaining();
+    return ByteBuffer.allocate(Integer.BYTES + size).putInt(size).put(bytes).array();
+  }
+
+  private static RequestHeader header(ApiMessage request, int version) {
+    return new RequestHeader(ApiKeys.forId(request.apiKey()), (short) version, "tests", 1);
   }
 }

@@ -2,98 +2,170 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.amqp.AmqpNode;
 import io.castellan.compat.amqp.Product;
+import io.castellan.compat.bench.QueueLoad.Shape;
+import io.castellan.compat.deployment.ExternalCommand;
+import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.PerfTest;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.DoubleSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Compares one node with RabbitMQ, both with the management plug-in. PerfTest sends 1 KiB messages
- * from one publisher to one consumer that acknowledges them. Each load runs once to warm the
- * server.
+ * Compares Castellan with RabbitMQ, both with the management plug-in. PerfTest or a {@link
+ * QueueLoad} sends 1 KiB messages to consumers that acknowledge them.
  */
 final class AmqpBenchmark {
   private static final Duration SETTLE = Duration.ofSeconds(5);
-  private static final int MESSAGES = 300_000;
   private static final Pattern RATE = Pattern.compile("receiving rate avg: (\\d+) msg/s");
+  private static final Pattern THREE_ONLINE = Pattern.compile("\"online\":\\[(\"[^\"]+\",?){3}]");
 
   /** With the kernel's default buffers, PerfTest's connections stall on loopback. */
   private static final String COMMON =
       "--size 1024 --qos 500 --multi-ack-every 50 --tcp-send-buffer-size 4194304 --tcp-receive-buffer-size 4194304";
 
+  private static final int PERF_TEST_MESSAGES = 100_000;
+
+  /** One run of PerfTest. */
   private record Load(String name, String options) {}
 
-  private static final List<Load> LOADS =
+  private static final List<Load> ONE_QUEUE =
       List.of(
-          new Load("transient", "--auto-delete true"),
-          new Load("classic", "--auto-delete false --flag persistent --confirm 500"),
-          new Load("quorum", "--quorum-queue --confirm 500"));
+          new Load("transient", "--queue transient --auto-delete true"),
+          new Load(
+              "classic", "--queue classic --confirm 500 --auto-delete false --flag persistent"),
+          new Load("quorum", "--queue quorum --quorum-queue --confirm 500"));
+
+  private static final List<Shape> SHAPES =
+      List.of(
+          new Shape("one confirm at a time", "quorum", 1, false, 1, 3_000),
+          new Shape("fanout to 100", "classic", 100, true, 100, 500),
+          new Shape("1,000 queues", "classic", 1_000, false, 500, 30_000));
+
+  private static final Shape REPLICATED = new Shape("three nodes", "quorum", 1, false, 500, 40_000);
+
+  /** Measures one product, and adds its figures under their labels. */
+  private interface Scenario {
+    void run(AmqpNode node, TempServerDirectories workspace, Map<String, Double> figures)
+        throws IOException;
+  }
 
   private AmqpBenchmark() {}
 
-  static void measure(BenchmarkRun run) {
-    Map<String, Double> rabbitMq =
-        run.options().servers().size() > 1 ? measure(Product.RABBITMQ) : Map.of();
-    measure(Product.CASTELLAN)
-        .forEach(
-            (label, value) ->
-                run.add(
-                    new BenchmarkResult(label, rabbitMq.getOrDefault(label, Double.NaN), value)));
+  /** Measures the start, memory, and one publisher and consumer on each type of queue. */
+  static void measureOneQueue(BenchmarkRun run) {
+    compare(
+        run,
+        (node, workspace, figures) -> {
+          ServerProcess server = node.process();
+          figures.put("AMQP start, s", server.startTime().toMillis() / 1e3);
+          BenchmarkMain.sleep(SETTLE);
+          figures.put(
+              "AMQP resident memory at rest, MiB",
+              server.usage().residentBytes() / (double) (1 << 20));
+          ONE_QUEUE.forEach(
+              load ->
+                  measure(
+                      List.of(node),
+                      load.name,
+                      PERF_TEST_MESSAGES,
+                      () -> perfTest(node, load),
+                      figures));
+        });
   }
 
-  private static Map<String, Double> measure(Product product) {
+  static void measureShapes(BenchmarkRun run) {
+    compare(
+        run,
+        (node, workspace, figures) -> {
+          for (Shape shape : SHAPES) {
+            measure(List.of(node), shape, figures);
+          }
+        });
+  }
+
+  static void measureCluster(BenchmarkRun run) {
+    compare(
+        run,
+        (node, workspace, figures) -> {
+          try (AmqpNode second = node.startPeer("second", workspace.directory("second"));
+              AmqpNode third = node.startPeer("third", workspace.directory("third"))) {
+            // Declared here, so that a round never runs with fewer replicas than the others.
+            String path = "queues/%2F/" + REPLICATED.queue(0);
+            node.put(path, "{'durable': true, 'arguments': {'x-queue-type': 'quorum'}}");
+            Await.until(
+                "three replicas",
+                Duration.ofMinutes(2),
+                () -> THREE_ONLINE.matcher(node.http("GET", path, "").body()).find());
+            measure(List.of(node, second, third), REPLICATED, figures);
+          }
+        });
+  }
+
+  private static void compare(BenchmarkRun run, Scenario scenario) {
+    boolean both = run.options().servers().size() > 1;
+    run.add(
+        both ? figures(Product.RABBITMQ, scenario) : Map.of(),
+        figures(Product.CASTELLAN, scenario));
+  }
+
+  private static Map<String, Double> figures(Product product, Scenario scenario) {
     Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-amqp");
         AmqpNode node =
             AmqpNode.start(product, workspace.directory("node"), List.of(), List.of())) {
-      ServerProcess server = node.process();
-      figures.put("AMQP start, s", server.startTime().toMillis() / 1e3);
-      BenchmarkMain.sleep(SETTLE);
-      figures.put(
-          "AMQP resident memory at rest, MiB", server.usage().residentBytes() / (double) (1 << 20));
-      for (Load load : LOADS) {
-        perfTest(node, load);
-        Duration before = server.usage().cpu();
-        double rate = perfTest(node, load);
-        figures.put(
-            "AMQP " + load.name + ", server CPU µs/message",
-            server.usage().cpu().minus(before).toNanos() / 1e3 / MESSAGES);
-        figures.put("AMQP " + load.name + ", messages/s", rate);
-      }
+      scenario.run(node, workspace, figures);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
     return figures;
   }
 
-  /** Returns the messages that the consumer received per second. */
-  private static double perfTest(AmqpNode node, Load load) throws IOException {
-    List<String> arguments = new ArrayList<>(List.of((COMMON + " " + load.options).split(" ", -1)));
-    String count = Integer.toString(MESSAGES);
-    arguments.addAll(
-        List.of(
-            "--uri",
-            "amqp://127.0.0.1:" + node.amqpPort(),
-            "--queue",
-            load.name,
-            "--pmessages",
-            count,
-            "--cmessages",
-            count));
-    Process tool =
-        new ProcessBuilder(PerfTest.command(arguments)).redirectErrorStream(true).start();
-    String output = new String(tool.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  private static void measure(List<AmqpNode> nodes, Shape shape, Map<String, Double> figures)
+      throws IOException {
+    try (QueueLoad load = new QueueLoad(nodes.get(0).factory(), shape)) {
+      measure(nodes, shape.name(), shape.deliveries(), load::run, figures);
+    }
+  }
+
+  private static void measure(
+      List<AmqpNode> nodes,
+      String name,
+      int deliveries,
+      DoubleSupplier round,
+      Map<String, Double> figures) {
+    List<Double> rates = new ArrayList<>();
+    WarmUp rounds =
+        WarmUp.of(
+            nodes.get(0) + ", " + name,
+            nodes.stream().map(AmqpNode::process).toList(),
+            () -> rates.add(round.getAsDouble()));
+    String label = "AMQP " + name;
+    figures.put(label + ", CPU µs/delivery", rounds.steadySeconds() * 1e6 / deliveries);
+    figures.put(label + ", deliveries/s", WarmUp.steadyMedian(rates));
+    figures.put(label + ", warm-up CPU s", rounds.extraSeconds());
+  }
+
+  /** Returns the messages that the consumers received per second. */
+  private static double perfTest(AmqpNode node, Load load) {
+    String arguments =
+        "%s %s --uri amqp://127.0.0.1:%d --pmessages %d --cmessages %d"
+            .formatted(
+                COMMON, load.options, node.amqpPort(), PERF_TEST_MESSAGES, PERF_TEST_MESSAGES);
+    String output =
+        ExternalCommand.of(
+                PerfTest.command(List.of(arguments.split(" ", -1))).toArray(String[]::new))
+            .output();
     Matcher rate = RATE.matcher(output);
-    if (tool.onExit().join().exitValue() != 0 || !rate.find()) {
+    if (!rate.find()) {
       throw new IllegalStateException("PerfTest failed: " + output);
     }
     return Double.parseDouble(rate.group(1));

@@ -1,8 +1,10 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.io.IOException;
@@ -137,6 +139,14 @@ public final class BenchmarkMain {
 
   static SingleBrokerClusterProcesses startCastellan(Path directory) {
     return SingleBrokerClusterProcesses.castellan(directory, List.of(), List.of());
+  }
+
+  /** Starts a standalone ZooKeeper server. */
+  static ServerProcess startZooKeeper(boolean apache, Path directory, int port) {
+    return apache
+        ? ApacheServerLauncher.zooKeeper(
+            ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(), ZOOKEEPER_JVM)
+        : CastellanProcessLauncher.zooKeeper(directory, port, List.of(), List.of());
   }
 
   /** Sleeps for the given duration, leaving the servers idle. */

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  * @param runs how often to run them; the median is reported
  * @param loads the loads of the production phase
  * @param servers the brokers that the production and backlog phases measure
- * @param rounds the rounds of each load in the production phase
+ * @param rounds the least rounds of each load in the production phase
  * @param pauseSeconds how long the production phase waits before each broker
  * @param seconds the duration of the soak phase
  * @param seed the seed for the soak phase's faults
@@ -41,7 +41,12 @@ record BenchmarkOptions(
           "--load",
           List.of(BenchmarkPhase.PRODUCTION),
           "--server",
-          List.of(BenchmarkPhase.PRODUCTION, BenchmarkPhase.BACKLOG, BenchmarkPhase.AMQP),
+          List.of(
+              BenchmarkPhase.PRODUCTION,
+              BenchmarkPhase.BACKLOG,
+              BenchmarkPhase.AMQP,
+              BenchmarkPhase.AMQP_SHAPES,
+              BenchmarkPhase.AMQP_CLUSTER),
           "--rounds",
           List.of(BenchmarkPhase.PRODUCTION),
           "--pause",

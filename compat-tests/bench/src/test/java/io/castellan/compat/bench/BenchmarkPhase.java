@@ -27,6 +27,10 @@ enum BenchmarkPhase {
   BACKLOG(BacklogBenchmark::measure),
   /** Measures the CPU time of TLS, compressed and plaintext traffic, on fresh and warm brokers. */
   PRODUCTION(ProductionLoadBenchmark::measure),
+  /** Measures the CPU time of six partitions, soon after a start and once it is steady. */
+  WARM(WarmBrokerBenchmark::measure),
+  /** Measures a new client's wait while 200 connections pipeline fetches and read nothing. */
+  FLOOD(FetchFloodBenchmark::measure),
   /** Measures end-to-end latency at 2,000 records per second. */
   LATENCY(run -> new EndToEndLatencyBenchmark(run.loadGenerator()).run(run::add)),
   /** Measures the memory used by idle connections. */
@@ -56,6 +60,8 @@ enum BenchmarkPhase {
   CREATE(SharedRunners.ZOOKEEPER),
   /** Runs ZooKeeper setData at a fixed rate. */
   SET(SharedRunners.ZOOKEEPER),
+  /** Measures the steady CPU time of sequential and of pipelined setData requests. */
+  WRITES(ZnodeWriteBenchmark::measure),
   /** Measures the median latency of sequential getData requests. */
   ALONE(SharedRunners.ZOOKEEPER),
   /** Measures the time until the last of 300 watchers of one znode has its event. */
@@ -96,8 +102,14 @@ enum BenchmarkPhase {
   KRAFT_PARTITIONS(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
   /** Measures the CPU time of producing and consuming, also against ZooKeeper mode. */
   KRAFT_DATA(SharedRunners.KRAFT, Selection.ONLY_BY_NAME),
+  /** Measures three KRaft nodes at a low rate and at their highest, and with more partitions. */
+  CLUSTER(ClusterLoadBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Compares start-up, memory and PerfTest's loads with RabbitMQ, which must be installed. */
-  AMQP(AmqpBenchmark::measure, Selection.ONLY_BY_NAME),
+  AMQP(AmqpBenchmark::measureOneQueue, Selection.ONLY_BY_NAME),
+  /** Compares one confirm at a time, a fanout to 100 queues, and 1,000 active queues. */
+  AMQP_SHAPES(AmqpBenchmark::measureShapes, Selection.ONLY_BY_NAME),
+  /** Compares a quorum queue on three nodes. */
+  AMQP_CLUSTER(AmqpBenchmark::measureCluster, Selection.ONLY_BY_NAME),
   /** Measures ten million queued messages, and 10,000 queues. */
   QUEUES(QueueScaleBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures the schema registry's load time and lookups, with 500 and with 50,000 schemas. */

@@ -13,7 +13,7 @@ import java.util.Locale;
  */
 record BenchmarkResult(String label, double apache, double castellan) {
   static final String HEADER =
-      String.format(Locale.ROOT, "%-44s %12s %12s %8s", "", "Original", "Castellan", "ratio");
+      String.format(Locale.ROOT, "%-48s %12s %12s %8s", "", "Original", "Castellan", "ratio");
 
   /**
    * Returns the result with the median ratio, among one row's results from several runs. Results
@@ -29,18 +29,18 @@ record BenchmarkResult(String label, double apache, double castellan) {
   }
 
   double ratio() {
-    return castellan / apache;
+    return apache == 0 ? Double.NaN : castellan / apache;
   }
 
   @Override
   public String toString() {
     return String.format(
         Locale.ROOT,
-        "%-44s %12s %12s %8.2f",
+        "%-48s %12s %12s %8s",
         label,
         formatValue(apache),
         formatValue(castellan),
-        ratio());
+        Double.isNaN(ratio()) ? "-" : String.format(Locale.ROOT, "%.2f", ratio()));
   }
 
   /** Formats a value with three significant digits, or as an integer if it is 100 or more. */

@@ -2,6 +2,7 @@ package io.castellan.compat.bench;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 
 /** One run of the selected benchmark phases: their inputs, and the result rows so far. */
 final class BenchmarkRun {
@@ -28,6 +29,13 @@ final class BenchmarkRun {
   void add(BenchmarkResult row) {
     results.add(row);
     System.err.println(row);
+  }
+
+  /** Adds a row for each of Castellan's figures. The original's have the same labels, or none. */
+  void add(Map<String, Double> original, Map<String, Double> castellan) {
+    castellan.forEach(
+        (label, value) ->
+            add(new BenchmarkResult(label, original.getOrDefault(label, Double.NaN), value)));
   }
 
   /** Adds a row to the table of production loads and prints it as progress. */

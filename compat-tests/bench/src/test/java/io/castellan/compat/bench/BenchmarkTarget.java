@@ -14,6 +14,19 @@ import java.util.stream.Stream;
  * @param servers the ZooKeeper and Kafka processes, which may be the same process
  */
 record BenchmarkTarget(String name, SingleBrokerClusterProcesses servers) {
+  /** A broker counts as idle if it uses at most one 10 ms clock tick in this time. */
+  private static final Duration IDLE_WINDOW = Duration.ofMillis(100);
+
+  private static final int MAX_IDLE_WINDOWS = 30;
+
+  /** Waits a few seconds at most for the servers to finish compiling and collecting garbage. */
+  void awaitIdle() {
+    for (int i = 0; i < MAX_IDLE_WINDOWS; i++) {
+      if (cpuSecondsOf(() -> BenchmarkMain.sleep(IDLE_WINDOW)) <= 0.01) {
+        return;
+      }
+    }
+  }
 
   /** Returns the CPU seconds that the server processes used while {@code load} ran. */
   double cpuSeconds(Supplier<CliToolResult> load) {

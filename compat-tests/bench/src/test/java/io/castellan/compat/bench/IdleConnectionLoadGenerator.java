@@ -61,6 +61,13 @@ final class IdleConnectionLoadGenerator implements AutoCloseable {
     exchange(sockets, METADATA);
   }
 
+  /** Sends requests on each connection, and reads no response. */
+  void sendToAll(byte[] requests) throws IOException {
+    for (Socket socket : sockets) {
+      socket.getOutputStream().write(requests);
+    }
+  }
+
   private static void exchange(List<Socket> sockets, byte[] request) throws IOException {
     for (Socket socket : sockets) {
       socket.getOutputStream().write(request);

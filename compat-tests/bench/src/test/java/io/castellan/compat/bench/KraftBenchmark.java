@@ -217,7 +217,7 @@ final class KraftBenchmark {
     return cluster;
   }
 
-  private static void start(KraftCluster cluster, KraftServer server) {
+  static void start(KraftCluster cluster, KraftServer server) {
     cluster.useJvmOptions(server == CASTELLAN ? List.of() : BenchmarkMain.KAFKA_JVM);
     cluster.format(server);
     cluster.startAll(server);

@@ -3,10 +3,10 @@ package io.castellan.compat.bench;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.TempServerDirectories;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.function.ToDoubleFunction;
 
@@ -14,9 +14,9 @@ import java.util.function.ToDoubleFunction;
  * Measures the server CPU time of encrypted, compressed and plaintext traffic, on a freshly started
  * broker and on a warm one.
  *
- * <p>For each load and broker, a new process gets several equal rounds. The first round is the
- * fresh figure, and the mean of the last {@link #WARM_ROUNDS} is the warm figure. Only one broker
- * runs at a time.
+ * <p>For each load and broker, a new process gets equal rounds until it is steady. The first round
+ * is the fresh figure, and the mean of the last {@link #WARM_ROUNDS} is the warm figure. Only one
+ * broker runs at a time.
  */
 final class ProductionLoadBenchmark implements AutoCloseable {
   static final int WARM_ROUNDS = 2;
@@ -27,11 +27,6 @@ final class ProductionLoadBenchmark implements AutoCloseable {
 
   /** Enough that a batch rarely contains the same record twice, which would compress too well. */
   private static final int DISTINCT_RECORDS = 8192;
-
-  /** A broker counts as idle if it uses at most one 10 ms clock tick in this time. */
-  private static final Duration IDLE_WINDOW = Duration.ofMillis(100);
-
-  private static final int MAX_IDLE_WINDOWS = 30;
 
   /** The kinds of work that a round can contain. Each has its own rows in the table. */
   private enum Operation {
@@ -153,56 +148,39 @@ final class ProductionLoadBenchmark implements AutoCloseable {
   /** Starts a broker and returns the cost of each step (first index) in each round. */
   private double[][] measureRounds(
       BrokerUnderTest kind, ProductionBenchmarkWorkload load, List<Step> steps) {
-    int rounds = run.options().rounds();
-    double[][] costs = new double[steps.size()][rounds];
+    List<double[]> rounds = new ArrayList<>();
     try (BrokerUnderTest.Running broker = kind.start(load.usesTls() ? key : null)) {
-      for (int round = 0; round < rounds; round++) {
-        // With a new topic in each round, every consumer is the first to read its backlog.
-        String topic = createTopic(broker);
-        awaitIdle(broker.target());
-        for (int i = 0; i < steps.size(); i++) {
-          costs[i][round] = measureStep(broker, load, steps.get(i), topic, round + 1);
-        }
-      }
+      var unused =
+          WarmUp.of(
+              kind.label(),
+              List.of(broker.target().servers().kafka()),
+              run.options().rounds(),
+              () -> rounds.add(measureRound(broker, load, steps)));
     }
+    double[][] costs = new double[steps.size()][];
+    Arrays.setAll(costs, step -> rounds.stream().mapToDouble(round -> round[step]).toArray());
     return costs;
   }
 
-  /**
-   * Runs one benchmark step and returns its cost. Also prints that cost and the share of it that
-   * JIT compilation took.
-   */
+  private double[] measureRound(
+      BrokerUnderTest.Running broker, ProductionBenchmarkWorkload load, List<Step> steps) {
+    // With a new topic in each round, every consumer is the first to read its backlog.
+    String topic = createTopic(broker);
+    broker.target().awaitIdle();
+    return steps.stream().mapToDouble(step -> measureStep(broker, load, step, topic)).toArray();
+  }
+
   private double measureStep(
-      BrokerUnderTest.Running broker,
-      ProductionBenchmarkWorkload load,
-      Step step,
-      String topic,
-      int round) {
+      BrokerUnderTest.Running broker, ProductionBenchmarkWorkload load, Step step, String topic) {
     BenchmarkTarget target = broker.target();
-    long pid = target.servers().kafka().pid();
-    double jitBefore = LinuxBenchmarkEnvironment.jitCpuSeconds(pid);
-    long startNanos = System.nanoTime();
     double cpuSeconds =
         target.cpuSecondsOf(
             () -> {
               perform(step.operation(), broker, load, topic);
               // Include the JIT compilation and garbage collection that the step caused.
-              awaitIdle(target);
+              target.awaitIdle();
             });
-    double cost = cpuSeconds / step.operation().divisor;
-    System.err.printf(
-        Locale.ROOT,
-        "  %s (pid %d), %s, round %d: %.3f %s, of which JIT %.3f; %.1f s elapsed%n",
-        target.name(),
-        pid,
-        step.label(),
-        round,
-        cost,
-        step.operation().unit,
-        Math.max(0, LinuxBenchmarkEnvironment.jitCpuSeconds(pid) - jitBefore)
-            / step.operation().divisor,
-        (System.nanoTime() - startNanos) / 1e9);
-    return cost;
+    return cpuSeconds / step.operation().divisor;
   }
 
   /**
@@ -224,14 +202,6 @@ final class ProductionLoadBenchmark implements AutoCloseable {
       case PRODUCE -> client.produce(broker, load, topic, RECORDS);
       case CONSUME -> client.consume(broker, load, topic, RECORDS);
       case HANDSHAKE -> client.connect(broker, HANDSHAKES);
-    }
-  }
-
-  private static void awaitIdle(BenchmarkTarget target) {
-    for (int i = 0; i < MAX_IDLE_WINDOWS; i++) {
-      if (target.cpuSecondsOf(() -> BenchmarkMain.sleep(IDLE_WINDOW)) <= 0.01) {
-        return;
-      }
     }
   }
 

@@ -11,7 +11,6 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.tier.TierConfig;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -43,8 +42,8 @@ final class TieredBenchmark {
   /** A little more than four segments, so that each round uploads what it produces. */
   private static final int ROUND_RECORDS = 520_000;
 
-  /** The rounds before each of the two reads. The first ones also warm the brokers up. */
-  private static final int[] ROUNDS = {2, 5};
+  /** The rounds that the larger log has more than the smaller one. */
+  private static final int MORE_ROUNDS = 2;
 
   /** The defaults, 30 seconds and 5 minutes, would only add waiting. */
   private static final List<String> CONFIG =
@@ -73,34 +72,42 @@ final class TieredBenchmark {
                     List.of(
                         "rlmm.config.remote.log.metadata.topic.replication.factor=1",
                         "rlmm.config.remote.log.metadata.topic.min.isr=1")))) {
-      List<BenchmarkResult> cpu = new ArrayList<>();
-      long read = 0;
-      for (int rounds : ROUNDS) {
-        cpu.clear();
-        proxy.delay(Duration.ZERO);
-        for (int round = 0; round < rounds; round++) {
-          cpu.add(
-              new BenchmarkResult("Tiered: produce, CPU s/GB", local.produce(), tiered.produce()));
-          System.err.println(cpu.get(round));
-        }
-        // Only records that have never been read, so no cache has them.
-        long end = tiered.offset(OffsetSpec.earliestLocal());
-        proxy.delay(STORE_DELAY);
-        String backlog = read == 0 ? "first backlog" : "backlog";
+      WarmUp without = local.produceUntilSteady();
+      WarmUp with = tiered.produceUntilSteady();
+      double gigabytes = Broker.megabytes(ROUND_RECORDS) / 1e3;
+      run.add(
+          new BenchmarkResult(
+              "Tiered: produce, CPU s/GB",
+              without.steadySeconds() / gigabytes,
+              with.steadySeconds() / gigabytes));
+      run.add(
+          new BenchmarkResult(
+              "Tiered: produce, warm-up CPU s", without.extraSeconds(), with.extraSeconds()));
+      addMemory(run, "smaller log", local, tiered);
+      for (int round = 0; round < MORE_ROUNDS; round++) {
+        local.produce();
+        tiered.produce();
+      }
+      // Records that have never been read, so no cache has them. The first half warms up.
+      proxy.delay(STORE_DELAY);
+      for (int half = 0; half < 2; half++) {
+        long from = half * 2L * ROUND_RECORDS;
+        long to = from + 2L * ROUND_RECORDS;
         run.add(
             new BenchmarkResult(
-                "Tiered: " + backlog + ", +30 ms, MB/s",
-                local.consume(read, end),
-                tiered.consume(read, end)));
-        read = end;
-        long segments = s3.objects().keySet().stream().filter(key -> key.endsWith(".log")).count();
-        String size = "Tiered: " + segments + " segments, ";
-        run.add(
-            new BenchmarkResult(size + "resident MiB", local.residentMib(), tiered.residentMib()));
-        run.add(new BenchmarkResult(size + "live heap MiB", local.heapMib(), tiered.heapMib()));
+                "Tiered: " + (half == 0 ? "first " : "") + "backlog, +30 ms, MB/s",
+                local.consume(from, to),
+                tiered.consume(from, to)));
       }
-      run.add(BenchmarkResult.median(cpu));
+      addMemory(run, "larger log", local, tiered);
     }
+  }
+
+  private static void addMemory(BenchmarkRun run, String size, Broker local, Broker tiered) {
+    String label = "Tiered: " + size;
+    run.add(
+        new BenchmarkResult(label + ", resident MiB", local.residentMib(), tiered.residentMib()));
+    run.add(new BenchmarkResult(label + ", live heap MiB", local.heapMib(), tiered.heapMib()));
   }
 
   private static <T> T join(KafkaFuture<T> result) {
@@ -138,13 +145,16 @@ final class TieredBenchmark {
       return cluster.process(1);
     }
 
-    /** Returns the CPU seconds for a gigabyte, up to the deletion of the uploaded segments. */
-    double produce() {
+    WarmUp produceUntilSteady() {
+      return WarmUp.of(tiered ? "tiered" : "not tiered", List.of(process()), this::produce);
+    }
+
+    /** Produces one round, and waits for the deletion of the uploaded segments. */
+    void produce() {
       Random random = new Random(1);
       byte[][] values = new byte[4096][BenchmarkLoadGenerator.RECORD_SIZE];
       List.of(values).forEach(random::nextBytes);
       AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
-      Duration before = process().usage().cpu();
       try (var producer =
           new KafkaProducer<>(
               clientConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
@@ -167,8 +177,6 @@ final class TieredBenchmark {
               return offset(OffsetSpec.earliestLocal()) > activeStart;
             });
       }
-      return BenchmarkTarget.seconds(process().usage().cpu().minus(before))
-          / (megabytes(ROUND_RECORDS) / 1e3);
     }
 
     /** Returns the MB/s of a consumer with default settings. */

@@ -1,53 +1,51 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.client.WatchFanOutClient;
-import io.castellan.compat.harness.ApacheCliToolRunner;
-import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
-import java.nio.file.Path;
-import java.util.List;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.Map;
 
-/**
- * Measures how long the last of 300 watchers waits for its event, on a server that has just
- * started. The figure is the median of the first five changes.
- */
+/** Measures how long the last of 300 watchers waits for its event, on a new and a warm server. */
 final class WatchFanOutBenchmark {
   private static final int SESSIONS = 300;
-  private static final int CHANGES = 5;
+  private static final int FIRST_CHANGES = 5;
+  private static final int WARM_CHANGES = 500;
 
   private WatchFanOutBenchmark() {}
 
   static void measure(BenchmarkRun run) {
-    run.add(
-        new BenchmarkResult("last of 300 watch events, ms", lastEventMs(true), lastEventMs(false)));
+    // Otherwise the first server would get a slower client than the second.
+    var unused = measure(false);
+    run.add(measure(true), measure(false));
   }
 
-  /** Starts a client JVM as well as the server, so that neither server gets a warmer client. */
-  private static double lastEventMs(boolean apache) {
+  private static Map<String, Double> measure(boolean apache) {
     int port = PortAllocator.free();
+    Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-fanout");
-        ServerProcess server = start(apache, workspace.directory("zookeeper"), port);
-        ApacheCliToolRunner client = ApacheCliToolRunner.forLoad(ApacheRelease.ZOOKEEPER_3_9_6)) {
-      String millis =
-          BenchmarkLoadGenerator.run(
-              client,
-              WatchFanOutClient.class,
-              "127.0.0.1:" + port,
-              Integer.toString(SESSIONS),
-              Integer.toString(CHANGES));
+        ServerProcess server =
+            BenchmarkMain.startZooKeeper(apache, workspace.directory("zookeeper"), port);
+        RawWatchers watchers = new RawWatchers(port, SESSIONS)) {
+      figures.put("last of 300 watch events, new server, ms", medianMs(watchers, FIRST_CHANGES));
+      medianMs(watchers, WARM_CHANGES);
+      figures.put("last of 300 watch events, ms", medianMs(watchers, WARM_CHANGES));
       server.kill();
-      return millis.lines().mapToDouble(Double::parseDouble).sorted().toArray()[CHANGES / 2];
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
+    return figures;
   }
 
-  private static ServerProcess start(boolean apache, Path directory, int port) {
-    return apache
-        ? ApacheServerLauncher.zooKeeper(
-            ApacheRelease.ZOOKEEPER_3_9_6, directory, port, List.of(), BenchmarkMain.ZOOKEEPER_JVM)
-        : CastellanProcessLauncher.zooKeeper(directory, port, List.of(), List.of());
+  private static double medianMs(RawWatchers watchers, int changes) throws IOException {
+    double[] millis = new double[changes];
+    for (int i = 0; i < changes; i++) {
+      millis[i] = watchers.change();
+    }
+    Arrays.sort(millis);
+    return millis[changes / 2];
   }
 }

@@ -1,0 +1,107 @@
+package io.castellan.compat.bench;
+
+import io.castellan.compat.harness.KraftCluster;
+import io.castellan.compat.harness.KraftCluster.Roles;
+import io.castellan.compat.harness.KraftCluster.Voters;
+import io.castellan.compat.harness.KraftServer;
+import io.castellan.compat.harness.ServerProcess;
+import io.castellan.compat.harness.TempServerDirectories;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+
+/** Runs {@link SteadyLoad} on three combined KRaft nodes, with three replicas of each partition. */
+final class ClusterLoadBenchmark {
+  private static final int RATE = 300;
+  private static final int ROUND_SECONDS = 10;
+  private static final int PEAK_ROUND_SECONDS = 3;
+  private static final int MAX_P99_MS = 50;
+
+  /** A rate gets further rounds, because a new rate makes the JIT compiler work again. */
+  private static final int ATTEMPTS = 3;
+
+  private static final double RATE_STEP = Math.sqrt(2);
+
+  private ClusterLoadBenchmark() {}
+
+  static void measure(BenchmarkRun run) {
+    run.add(measure(KraftServer.APACHE_4_4), measure(KraftServer.CASTELLAN));
+  }
+
+  private static Map<String, Double> measure(KraftServer server) {
+    Map<String, Double> figures = new LinkedHashMap<>();
+    try (TempServerDirectories workspace = new TempServerDirectories("bench-cluster");
+        KraftCluster cluster =
+            new KraftCluster(
+                    workspace.directory("cluster"), Voters.STATIC, List.of("min.insync.replicas=2"))
+                .add(Roles.COMBINED, 1, 2, 3)) {
+      KraftBenchmark.start(cluster, server);
+      List<ServerProcess> nodes = cluster.brokers().stream().map(cluster::process).toList();
+      try (SteadyLoad load = start(cluster, 100)) {
+        measure(server, nodes, load, "cluster, 100 partitions, ", figures);
+        figures.put("cluster, 100 partitions, peak records/s", (double) peakRate(load));
+      }
+      try (SteadyLoad load = start(cluster, 1_000)) {
+        measure(server, nodes, load, "cluster, 1,000 partitions, ", figures);
+      }
+    }
+    return figures;
+  }
+
+  /** Returns a load on a new topic, once its groups have formed. */
+  private static SteadyLoad start(KraftCluster cluster, int partitions) {
+    String topic = "steady-" + partitions;
+    try (Admin admin = cluster.admin()) {
+      admin
+          .createTopics(List.of(new NewTopic(topic, partitions, (short) 3)))
+          .all()
+          .toCompletionStage()
+          .toCompletableFuture()
+          .join();
+    }
+    SteadyLoad load = new SteadyLoad(cluster.bootstrap(), topic);
+    load.run(RATE, RATE);
+    return load;
+  }
+
+  private static void measure(
+      KraftServer server,
+      List<ServerProcess> nodes,
+      SteadyLoad load,
+      String label,
+      Map<String, Double> figures) {
+    int records = RATE * ROUND_SECONDS;
+    List<Double> p99 = new ArrayList<>();
+    WarmUp rounds = WarmUp.of(server.name(), nodes, () -> p99.add(load.run(records, RATE)));
+    figures.put(label + "CPU µs/record", rounds.steadySeconds() * 1e6 / records);
+    figures.put(label + "p99 ms", WarmUp.steadyMedian(p99));
+    figures.put(label + "warm-up CPU s", rounds.extraSeconds());
+    figures.put(
+        label + "memory MiB",
+        nodes.stream().mapToLong(node -> node.usage().residentBytes()).sum() / 1048576.0);
+  }
+
+  /** Raises the rate in steps, and returns the last one that kept the p99 within its limit. */
+  private static int peakRate(SteadyLoad load) {
+    int kept = 0;
+    for (int rate = RATE; keepsUp(load, rate); rate = (int) (rate * RATE_STEP)) {
+      kept = rate;
+    }
+    return kept;
+  }
+
+  private static boolean keepsUp(SteadyLoad load, int rate) {
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      double p99 = load.run(rate * PEAK_ROUND_SECONDS, rate);
+      System.err.println(
+          "  " + rate + " records/s: p99 " + BenchmarkResult.formatValue(p99) + " ms");
+      if (p99 < MAX_P99_MS) {
+        return true;
+      }
+    }
+    return false;
+  }
+}
