@@ -93,6 +93,7 @@ public final class KafkaBroker implements AutoCloseable {
   private @Nullable DataLayers dataLayers;
   private @Nullable RemoteLogManager remoteLogs;
   private String clusterId = "";
+  private boolean stopsCleanly;
 
   /** What the broker reads from the metadata store before it opens its logs. */
   private record StoredState(
@@ -253,6 +254,13 @@ public final class KafkaBroker implements AutoCloseable {
             connector.connect(
                 config, network.controlPlane(), directories.online().get(0).path(), runtime));
     runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
+    // Added before the logs, so that it runs after they are closed.
+    runtime.add(
+        () -> {
+          if (stopsCleanly && !runtime.killed().isDone()) {
+            lifecycle().recordStop();
+          }
+        });
     lifecycle.onDirectoriesOpened(directories);
     await(lifecycle.checkClusterSupported());
     int storedId = directories.brokerId();
@@ -462,9 +470,7 @@ public final class KafkaBroker implements AutoCloseable {
           monitoring().setState(BrokerState.PENDING_CONTROLLED_SHUTDOWN);
           try {
             shutDownUnlessKilled(data.replication);
-            if (!runtime.killed().isDone() && !data.storage.logManager().hasStalledDirectory()) {
-              lifecycle().recordStop();
-            }
+            stopsCleanly = !data.storage.logManager().hasStalledDirectory();
           } finally {
             monitoring().setState(BrokerState.SHUTTING_DOWN);
           }

@@ -88,7 +88,7 @@ public interface BrokerLifecycle extends AutoCloseable {
   /** Records this run for the next {@link #checkDirectories}, after {@link #join}. Blocks. */
   void recordStart() throws Exception;
 
-  /** Like {@link #recordStart}, before a clean shutdown. */
+  /** Like {@link #recordStart}, in a clean shutdown, after the logs are closed. */
   default void recordStop() throws Exception {}
 
   /**

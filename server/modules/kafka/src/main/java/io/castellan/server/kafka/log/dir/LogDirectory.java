@@ -63,6 +63,8 @@ public final class LogDirectory implements AutoCloseable {
    */
   private volatile boolean needsFullRecovery;
 
+  private volatile boolean isClosedCleanly;
+
   /** The directory's device and inode, or null if the file system has no file keys. */
   private final @Nullable Object fileKey;
 
@@ -619,6 +621,16 @@ public final class LogDirectory implements AutoCloseable {
     if (checkpoints.unopenedLogs().isEmpty()) {
       BrokerEpochFile.delete(path);
       CleanShutdownFile.write(path, brokerEpoch, possibleDataLoss);
+      isClosedCleanly = true;
+    }
+  }
+
+  /** Returns all logs' start and end offsets as text, or null unless they were closed cleanly. */
+  public @Nullable String closedOffsets() {
+    try {
+      return isClosedCleanly ? checkpoints.describeFiles() : null;
+    } catch (StorageException e) {
+      return null;
     }
   }
 

@@ -8,6 +8,7 @@ import io.castellan.server.kafka.common.UuidGenerator;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.BackupCheck;
 import io.castellan.server.kafka.metadata.AssignedReplica;
+import io.castellan.server.kafka.metadata.ClusterImage;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.store.TopicStore;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
@@ -28,11 +29,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -48,8 +51,19 @@ final class StartCounters {
   private static final int MAX_ABSENT = 64;
   private static final long STOP_TIMEOUT_MS = 2_000;
 
-  /** A directory's file. While a start is being recorded, the znode may have either count. */
-  private record LocalCount(String id, long min, long max) {}
+  private static final String NO_DIGEST = "-";
+
+  /**
+   * A directory's file. While a start is being recorded, the znode may have either count.
+   *
+   * @param digest what the logs held at a clean stop, until the next start
+   */
+  private record LocalCount(String id, long min, long max, String digest) {
+    /** Runs that changed no log do not outdate a copy. */
+    boolean isOlderThan(StoredCount known) {
+      return max < known.starts && (digest.equals(NO_DIGEST) || !digest.equals(known.digest));
+    }
+  }
 
   /**
    * A directory's entry in the znode.
@@ -58,9 +72,10 @@ final class StartCounters {
    * @param standIn whether it then waited for the disk of a single replica, and so took no others
    * @param awaited whether a replicated partition then counted a lost log as in sync
    */
-  private record StoredCount(long starts, boolean present, boolean standIn, boolean awaited) {
+  private record StoredCount(
+      long starts, boolean present, boolean standIn, boolean awaited, String digest) {
     String entry(String id) {
-      return id + " " + starts + " " + present + " " + standIn + " " + awaited + ";";
+      return id + " " + starts + " " + present + " " + standIn + " " + awaited + " " + digest + ";";
     }
   }
 
@@ -93,7 +108,7 @@ final class StartCounters {
         select((own, known) -> own.min > known.starts).stream()
             .map(LogDirectory::startsFile)
             .toList());
-    List<LogDirectory> older = select((own, known) -> own.max < known.starts);
+    List<LogDirectory> older = select(LocalCount::isOlderThan);
     Map<String, StoredCount> gone = new HashMap<>(stored);
     local.values().forEach(own -> gone.remove(own.id));
     gone.values().removeIf(known -> !known.present);
@@ -172,11 +187,14 @@ final class StartCounters {
    * Counts this start. The broker must be registered, so that a clone cannot outdate the original.
    */
   void recordStart() throws Exception {
-    advance(Long.MAX_VALUE);
+    advance(Long.MAX_VALUE, directory -> NO_DIGEST);
   }
 
-  /** Counts the stop, which outdates the backups of either side that were taken during this run. */
-  void recordStop() throws Exception {
+  /**
+   * Counts the stop, which outdates the backups of either side that were taken during this run. The
+   * logs must be closed.
+   */
+  void recordStop(ClusterImage image) throws Exception {
     CompletableFuture<Map<String, StoredCount>> znode = new CompletableFuture<>();
     lane.execute(() -> readZnode(znode::complete));
     try {
@@ -185,27 +203,39 @@ final class StartCounters {
       standIns.removeIf(directory -> directory.lostLogs().isEmpty());
       // Any other count is evidence that the next start needs.
       if (select((own, known) -> own.min == known.starts).size() == local.size()) {
-        advance(STOP_TIMEOUT_MS);
+        advance(STOP_TIMEOUT_MS, directory -> digest(directory, image));
       }
     } catch (TimeoutException e) {
       log.debug("Cannot record this stop in ZooKeeper", e);
     }
   }
 
-  private void advance(long timeoutMs) throws Exception {
+  /** The topic ids tell apart a topic that was created again and has reached the same offsets. */
+  private static String digest(LogDirectory directory, ClusterImage image) {
+    String offsets = directory.closedOffsets();
+    if (offsets == null) {
+      return NO_DIGEST;
+    }
+    var ids = image.topics().values().stream().map(topic -> topic.id().toString()).sorted();
+    return UUID.nameUUIDFromBytes((offsets + ids.toList()).getBytes(UTF_8)).toString();
+  }
+
+  private void advance(long timeoutMs, Function<LogDirectory, String> digests) throws Exception {
     Map<LogDirectory, LocalCount> counted = new LinkedHashMap<>();
     StringBuilder text = new StringBuilder();
     local.forEach(
         (directory, own) -> {
           StoredCount known = stored.remove(own.id);
           long starts = known == null ? own.max : known.starts;
-          if (writeFile(directory, new LocalCount(own.id, starts, starts + 1))) {
+          String digest = NO_DIGEST;
+          if (writeFile(directory, new LocalCount(own.id, starts, starts + 1, NO_DIGEST))) {
             starts++;
-            counted.put(directory, new LocalCount(own.id, starts, starts));
+            digest = digests.apply(directory);
+            counted.put(directory, new LocalCount(own.id, starts, starts, digest));
           }
           boolean present = known != null || counted.containsKey(directory);
           text.append(
-              new StoredCount(starts, present, standIns.contains(directory), awaited)
+              new StoredCount(starts, present, standIns.contains(directory), awaited, digest)
                   .entry(own.id));
         });
     // An offline directory may be any of the others, and is not gone yet.
@@ -219,7 +249,8 @@ final class StartCounters {
                             other.getValue().starts,
                             anyOffline && other.getValue().present,
                             false,
-                            false)
+                            false,
+                            NO_DIGEST)
                         .entry(other.getKey())));
     CompletableFuture<KeeperError> written = new CompletableFuture<>();
     lane.execute(() -> znodes.put(path, text.toString().getBytes(UTF_8), written::complete));
@@ -278,7 +309,8 @@ final class StartCounters {
                   Long.parseLong(fields[1]),
                   Boolean.parseBoolean(fields[2]),
                   Boolean.parseBoolean(fields[3]),
-                  Boolean.parseBoolean(fields[4])));
+                  Boolean.parseBoolean(fields[4]),
+                  fields.length > 5 ? fields[5] : NO_DIGEST));
         }
       }
       return counts;
@@ -295,14 +327,18 @@ final class StartCounters {
           Objects.requireNonNullElse(new CheckpointFile(directory.startsFile()).read(), "");
       String[] fields = TextChecksum.verify(text, directory.startsFile()).strip().split(" ", -1);
       if (fields.length >= 3) {
-        return new LocalCount(fields[0], Long.parseLong(fields[1]), Long.parseLong(fields[2]));
+        return new LocalCount(
+            fields[0],
+            Long.parseLong(fields[1]),
+            Long.parseLong(fields[2]),
+            fields.length > 3 ? fields[3] : NO_DIGEST);
       } else if (!text.isEmpty()) {
         throw StorageException.corrupt(directory.startsFile(), "it has too few fields");
       }
     } catch (StorageException | NumberFormatException e) {
       log.warn("Ignoring a damaged file file={}", directory.startsFile());
     }
-    return new LocalCount(UuidGenerator.next().toString(), 0, 0);
+    return new LocalCount(UuidGenerator.next().toString(), 0, 0, NO_DIGEST);
   }
 
   private boolean writeFile(LogDirectory directory, LocalCount count) {
@@ -311,7 +347,9 @@ final class StartCounters {
     }
     try {
       new CheckpointFile(directory.startsFile())
-          .write(TextChecksum.append(count.id + " " + count.min + " " + count.max + "\n"));
+          .write(
+              TextChecksum.append(
+                  count.id + " " + count.min + " " + count.max + " " + count.digest + "\n"));
       return true;
     } catch (StorageException e) {
       log.warn("Cannot record this start in a log directory reason={}", e.getMessage());

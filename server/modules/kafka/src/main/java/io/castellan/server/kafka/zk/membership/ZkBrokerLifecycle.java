@@ -253,7 +253,7 @@ public final class ZkBrokerLifecycle implements BrokerLifecycle {
   @Override
   public void recordStop() throws Exception {
     if (isConnected()) {
-      requireNonNull(starts).recordStop();
+      requireNonNull(starts).recordStop(metadataCache.currentImage());
     }
   }
 

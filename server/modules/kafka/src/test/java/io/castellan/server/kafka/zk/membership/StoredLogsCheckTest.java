@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.kafka.common.BrokerClusterJoinException;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
+import io.castellan.server.kafka.log.LogCheckpointOffsets;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.partition.ReplicaManagerFixture;
 import io.castellan.server.kafka.zk.controller.BrokerMembershipTestBase;
@@ -115,6 +116,36 @@ class StoredLogsCheckTest extends BrokerMembershipTestBase {
       broker.checkDirectories();
       put(path, backup);
       assertThrows(BrokerClusterJoinException.class, broker::checkDirectories);
+    }
+  }
+
+  @Test
+  void aCopyFromACleanStopIsCurrentUntilALogChanges() throws Exception {
+    ZkBrokerLifecycle broker = joinedBroker("");
+    createTopic(broker, "t", new TreeMap<>(Map.of(0, List.of(BROKER))));
+    awaitImage(broker, image -> image.partition("t", 0) != null);
+    Files.createDirectory(dir.resolve("t-0"));
+    Path starts = dir.resolve(".castellan_starts");
+    runUntil(broker, 10);
+    byte[] backup = Files.readAllBytes(starts);
+    runUntil(broker, 10);
+
+    Files.write(starts, backup);
+    runUntil(broker, 11);
+
+    Files.write(starts, backup);
+    assertThrows(BrokerClusterJoinException.class, () -> runUntil(broker, 11));
+  }
+
+  private void runUntil(ZkBrokerLifecycle broker, long endOffset) throws Exception {
+    try (LogDirectories directories = LogDirectories.open(List.of(dir))) {
+      broker.onDirectoriesOpened(directories);
+      broker.checkDirectories();
+      broker.recordStart();
+      var log = new LogCheckpointOffsets(new TopicPartition("t", 0), endOffset, 0, endOffset, -1);
+      directories.online().get(0).checkpoints().writeRecoveryPointsAndStartOffsets(List.of(log));
+      directories.online().get(0).markCleanShutdown();
+      broker.recordStop();
     }
   }
 
