@@ -16,7 +16,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,6 +24,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Where shovels are safer than RabbitMQ's, and where they run. */
 @Tag("slow")
@@ -145,27 +146,32 @@ class ShovelTest {
     await("the shovel to delete itself", () -> api.get("parameters").isEmpty());
   }
 
-  @Test
-  void skipsNothingInAStreamOfSeveralPartitions() throws Exception {
+  @ParameterizedTest
+  @CsvSource({"2, first, 5", "2, next, 5", "1, next, 0"})
+  void neitherSkipsNorRepeatsInAStreamAfterAnOutage(int partitions, String start, int before)
+      throws Exception {
     start(1, Map.of());
-    cluster.server(0).broker().cluster().createTopic("t", 2, 1, Map.of()).get();
+    cluster.server(0).broker().cluster().createTopic("t", partitions, 1, Map.of()).get();
     channel.queueDeclare(
         "a", true, false, false, Map.of("x-queue-type", "stream", "x-kafka-topic", "t"));
     channel.queueBind("a", "amq.fanout", "");
-    publish("a", 0, 5);
     admitMover();
-    set(api, "'src-uri':'amqp://mover:p@','dest-uri':'amqp://'," + A_TO_B + FROM_FIRST);
-    awaitStatus("forwarded", "5");
+    String source = "'src-uri':'amqp://mover:p@','dest-uri':'amqp://'," + A_TO_B;
+    set(api, source + FROM_FIRST.replace("first", start));
+    awaitStatus("state", "running");
+    // These have one key, so another partition delivers nothing before the outage.
+    publish("a", 0, before);
+    awaitStatus("forwarded", String.valueOf(before));
 
     lockOutMover();
-    for (String key : numbers(5, 15)) {
+    for (String key : numbers(before, 15)) {
       channel.basicPublish("amq.fanout", key, null, key.getBytes(UTF_8));
     }
     channel.waitForConfirmsOrDie(60_000);
     admitMover();
 
-    Set<String> moved = new HashSet<>();
-    await("every message", () -> moved.addAll(take("b", 0)) && moved.size() == 15);
+    assertEquals(Set.copyOf(numbers(0, 15)), Set.copyOf(take("b", 15)));
+    awaitStatus("forwarded", "15");
   }
 
   private void admitMover() throws Exception {

@@ -302,6 +302,8 @@ class StreamBridgeTest {
           new String(delivery.getBody(), UTF_8),
           String.valueOf(delivery.getProperties().getHeaders().get("x-kafka-partition")));
     }
+    Map<String, Object> skipTwo = with(FIRST, "x-kafka-offsets", Map.of("0", 1, "2", 99));
+    assertEquals(List.of("1"), take(consume(channel, "view", skipTwo), 1));
     // Together these exceed the topic's limit, and the last does alone.
     publish(channel, "view", numbers(0, 200));
     channel.waitForConfirmsOrDie();

@@ -1,12 +1,8 @@
 package io.castellan.server.amqp.shovel;
 
 import static java.util.Objects.requireNonNull;
-import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.amqp.protocol.BasicMethod;
-import io.castellan.amqp.protocol.BasicProperties;
-import io.castellan.amqp.protocol.FieldTable;
-import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.QueueMethod;
 import io.castellan.server.amqp.client.AmqpLink;
 import io.castellan.server.amqp.client.Subscription;
@@ -27,8 +23,6 @@ import org.jspecify.annotations.Nullable;
  * thread; any thread may read the counts.
  */
 final class ShovelIntake {
-  private static final String STREAM_OFFSET = "x-stream-offset";
-  private static final String PARTITION = "x-kafka-partition";
   private static final int MAX_BATCH = 1000;
   private static final long MAX_BATCH_BYTES = 4 << 20;
 
@@ -36,6 +30,7 @@ final class ShovelIntake {
   private final ShovelConfig.Source source;
   private final ShovelConnector connector;
   private final MemoryPool memory;
+  private final StreamPosition position;
 
   /** Without acknowledgements, what arrives after the last counted message would be lost. */
   private final boolean noAck;
@@ -44,9 +39,6 @@ final class ShovelIntake {
   private final NavigableMap<Long, Delivery> batch = new TreeMap<>();
 
   private long batchBytes;
-
-  /** Where a new consumer of a stream continues, or null for the configured offset. */
-  private @Nullable Long nextOffset;
 
   /** Whether messages that were given back may be on their way here again. */
   private boolean returned;
@@ -62,6 +54,7 @@ final class ShovelIntake {
     this.connector = connector;
     source = shovel.source();
     memory = connector.memory();
+    position = new StreamPosition(source.consumerArguments());
     remaining = Math.max(0, source.deleteAfter());
     noAck = shovel.ackMode() == ShovelConfig.AckMode.NO_ACK && remaining == ShovelConfig.NEVER;
   }
@@ -82,16 +75,15 @@ final class ShovelIntake {
       // A stream's length includes what has been moved.
       if (subscription == null
           && source.deleteAfter() == ShovelConfig.QUEUE_LENGTH
-          && nextOffset == null) {
+          && !position.hasMoved()) {
         remaining = link.inspect(source.queue()).messageCount();
       }
       if (subscription == null && remaining > 0) {
         int prefetch = source.prefetch() == 0 ? 0 : (int) Math.min(source.prefetch(), remaining);
-        FieldTable arguments = source.consumerArguments();
-        if (nextOffset != null) {
-          arguments = arguments.with(STREAM_OFFSET, FieldValue.of(nextOffset));
-        }
-        subscription = new Subscription(link, source.queue(), prefetch, noAck, arguments);
+        long nowMs = connector.broker().clock().wallClockMs();
+        subscription =
+            new Subscription(link, source.queue(), prefetch, noAck, position.consumerArguments());
+        position.onSubscribed(nowMs);
       }
     } catch (IOException e) {
       disconnect();
@@ -129,32 +121,15 @@ final class ShovelIntake {
     if (subscription != null && !noAck) {
       link().send(new BasicMethod.Ack(tag, multiple));
     }
-    boolean resumes =
-        isStream()
-            && batch.headMap(tag).size() < done.size()
-            && resumeAfter(requireNonNull(batch.get(tag)));
+    boolean resumes = position.isStream() && batch.headMap(tag).size() < done.size();
+    if (resumes) {
+      done.forEach(position::pass);
+    }
     // Any other message whose link was lost comes again, and counts then.
     if ((subscription != null || resumes) && remaining != ShovelConfig.NEVER) {
       remaining -= done.size();
     }
     drop(done);
-  }
-
-  private boolean isStream() {
-    return source.consumerArguments().get(STREAM_OFFSET) != null;
-  }
-
-  /**
-   * A stream keeps its messages, so a new consumer would otherwise repeat or skip some. Returns
-   * false if it has several partitions: an offset applies to each, and would skip in the others.
-   */
-  private boolean resumeAfter(Delivery delivery) {
-    FieldTable headers =
-        requireNonNullElse(
-            BasicProperties.parse(delivery.content().properties()).headers(), FieldTable.EMPTY);
-    Long offset = requireNonNullElse(headers.get(STREAM_OFFSET), FieldValue.VOID).asLong();
-    nextOffset = offset == null || headers.get(PARTITION) != null ? null : offset + 1;
-    return nextOffset != null;
   }
 
   /** Sends the acknowledgements. If that fails, the next {@link #take} says so. */
@@ -173,7 +148,7 @@ final class ShovelIntake {
    * each return counts towards a quorum queue's delivery limit. A stream's are never locked.
    */
   void releaseOnce() {
-    if (!isStream()
+    if (!position.isStream()
         && !returned
         && batch.values().stream().noneMatch(held -> held.method().redelivered())) {
       returned = !batch.isEmpty();

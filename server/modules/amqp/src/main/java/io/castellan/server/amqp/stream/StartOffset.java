@@ -5,10 +5,13 @@ import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
+import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
 import io.castellan.server.amqp.definition.Definition.Queue;
 import io.castellan.server.kafkaclient.TopicCalls;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntToLongFunction;
 import java.util.stream.IntStream;
@@ -20,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * @param value an offset, or a time in milliseconds
  */
 record StartOffset(Kind kind, long value) {
+  /** The consumer argument with offsets for single partitions, keyed by their numbers. */
+  static final String PARTITION_OFFSETS = "x-kafka-offsets";
+
   enum Kind {
     NEXT,
     /** The last batch, which is what RabbitMQ's last chunk amounts to. */
@@ -55,18 +61,52 @@ record StartOffset(Kind kind, long value) {
     return kind == Kind.OFFSET ? value : 0;
   }
 
-  /** Returns the positions, none beyond the end. A reader moves on from one that is deleted. */
-  CompletableFuture<long[]> resolve(LeaderConnections leaders, String topic, int partitions) {
+  /** Parses {@link #PARTITION_OFFSETS}. Throws 406. */
+  static Map<Integer, Long> parsePartitions(Queue queue, @Nullable FieldValue argument) {
+    FieldTable table = argument == null ? FieldTable.EMPTY : argument.asTable();
+    Map<Integer, Long> offsets = new HashMap<>();
+    requireNonNullElse(table, FieldTable.EMPTY)
+        .entries()
+        .forEach(
+            (partition, value) -> {
+              Long offset = value.asLong();
+              if (partition.matches("[0-9]{1,9}") && offset != null && offset >= 0) {
+                offsets.put(Integer.valueOf(partition), offset);
+              }
+            });
+    if (table == null || offsets.size() < table.entries().size()) {
+      throw new AmqpException(
+          ReplyCode.PRECONDITION_FAILED,
+          "invalid arg '%s' for %s: expected a table of partition numbers and offsets"
+              .formatted(PARTITION_OFFSETS, queue));
+    }
+    return offsets;
+  }
+
+  /**
+   * Returns the positions, none beyond the end. A reader moves on from one that is deleted.
+   *
+   * @param given the offsets of the partitions that start elsewhere
+   */
+  CompletableFuture<long[]> resolve(
+      LeaderConnections leaders, String topic, int partitions, Map<Integer, Long> given) {
     // The ends come first, so that a record that arrives during a search is not skipped.
     return leaders
         .offsets(topic, partitions, TopicCalls.LATEST)
         .thenCompose(
             ends ->
-                kind == Kind.TIME
-                    ? leaders
-                        .offsets(topic, partitions, value)
-                        .thenApply(found -> map(ends, i -> found[i] < 0 ? ends[i] : found[i]))
-                    : completedFuture(map(ends, i -> position(ends[i]))));
+                search(leaders, topic, ends)
+                    .thenApply(
+                        found ->
+                            map(ends, i -> Math.min(given.getOrDefault(i, found[i]), ends[i]))));
+  }
+
+  private CompletableFuture<long[]> search(LeaderConnections leaders, String topic, long[] ends) {
+    return kind == Kind.TIME
+        ? leaders
+            .offsets(topic, ends.length, value)
+            .thenApply(found -> map(ends, i -> found[i] < 0 ? ends[i] : found[i]))
+        : completedFuture(map(ends, i -> position(ends[i])));
   }
 
   private long position(long end) {

@@ -98,6 +98,8 @@ final class StreamClient implements QueueClient {
     StartOffset start =
         StartOffset.parse(
             queue, options.arguments().get(RecordMapper.OFFSET), broker.clock().wallClockMs());
+    Map<Integer, Long> given =
+        StartOffset.parsePartitions(queue, options.arguments().get(StartOffset.PARTITION_OFFSETS));
     TopicLink link = broker.definitions().topicLink(queue.id());
     if (link == null) {
       throw new AmqpException(
@@ -107,7 +109,7 @@ final class StreamClient implements QueueClient {
     int partitions = Math.max(1, broker.cluster().partitions(link.topic()).size());
     BooleanSupplier permit = rights.permit(queue, link);
     return start
-        .resolve(lookups, link.topic(), partitions)
+        .resolve(lookups, link.topic(), partitions, given)
         .thenApply(
             positions -> {
               var source =

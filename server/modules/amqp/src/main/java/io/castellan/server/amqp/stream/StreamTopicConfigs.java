@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Works out the config and the replicas of a topic that a stream has created. */
-final class StreamTopicConfigs {
+public final class StreamTopicConfigs {
   private static final Pattern AGE = Pattern.compile("(\\d{1,9})([YMDhms])");
   private static final long DAY_MS = 86_400_000;
   private static final long DEFAULT_SEGMENT_BYTES = 500_000_000;
@@ -32,7 +32,7 @@ final class StreamTopicConfigs {
   private StreamTopicConfigs() {}
 
   /** Parses an age such as {@code 7D}. Returns -1 if it is not one. */
-  static long ageMs(@Nullable String text) {
+  public static long ageMs(@Nullable String text) {
     Matcher age = AGE.matcher(String.valueOf(text));
     if (!age.matches()) {
       return -1;

@@ -1,0 +1,78 @@
+package io.castellan.server.amqp.shovel;
+
+import static java.util.Objects.requireNonNullElse;
+
+import io.castellan.amqp.protocol.BasicProperties;
+import io.castellan.amqp.protocol.FieldTable;
+import io.castellan.amqp.protocol.FieldValue;
+import io.castellan.server.amqp.client.Subscription.Delivery;
+import io.castellan.server.amqp.stream.StreamTopicConfigs;
+import java.util.HashMap;
+import java.util.Map;
+
+/**
+ * Where a shovel's next consumer of a stream starts. A stream keeps its messages and no consumer's
+ * offset, so the configured arguments would repeat or skip some.
+ */
+final class StreamPosition {
+  private static final String OFFSET = "x-stream-offset";
+  private static final String PARTITION = "x-kafka-partition";
+  private static final String PARTITION_OFFSETS = "x-kafka-offsets";
+
+  private final Map<String, FieldValue> partitions = new HashMap<>();
+  private FieldTable arguments;
+  private boolean moved;
+
+  StreamPosition(FieldTable consumerArguments) {
+    arguments = consumerArguments;
+    FieldValue given = requireNonNullElse(arguments.get(PARTITION_OFFSETS), FieldValue.VOID);
+    partitions.putAll(requireNonNullElse(given.asTable(), FieldTable.EMPTY).entries());
+  }
+
+  /** Whether the source is a stream. Only the arguments show that: any message can have headers. */
+  boolean isStream() {
+    return arguments.get(OFFSET) != null;
+  }
+
+  boolean hasMoved() {
+    return moved;
+  }
+
+  FieldTable consumerArguments() {
+    return partitions.isEmpty()
+        ? arguments
+        : arguments.with(PARTITION_OFFSETS, FieldValue.of(FieldTable.of(partitions)));
+  }
+
+  /**
+   * Turns a start that moves with the clock into a time, for the partitions that deliver nothing
+   * before the consumer is lost.
+   *
+   * @param nowMs a time before the consumer started
+   */
+  void onSubscribed(long nowMs) {
+    String start = requireNonNullElse(arguments.get(OFFSET), FieldValue.VOID).asString();
+    long ageMs = "next".equals(start) || "last".equals(start) ? 0 : StreamTopicConfigs.ageMs(start);
+    if (ageMs >= 0) {
+      arguments = arguments.with(OFFSET, FieldValue.timestamp(Math.max(0, nowMs - ageMs) / 1000));
+    }
+  }
+
+  /** Moves behind the message, after all earlier ones have been passed on. */
+  void pass(Delivery delivery) {
+    FieldTable headers =
+        requireNonNullElse(
+            BasicProperties.parse(delivery.content().properties()).headers(), FieldTable.EMPTY);
+    Long offset = requireNonNullElse(headers.get(OFFSET), FieldValue.VOID).asLong();
+    Long partition = requireNonNullElse(headers.get(PARTITION), FieldValue.VOID).asLong();
+    if (offset == null) {
+      return;
+    }
+    moved = true;
+    if (partition == null) {
+      arguments = arguments.with(OFFSET, FieldValue.of(offset + 1));
+    } else {
+      partitions.put(partition.toString(), FieldValue.of(offset + 1));
+    }
+  }
+}
