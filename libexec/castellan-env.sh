@@ -339,6 +339,9 @@ server_flags() {
   optional -Xss512k -XX:+ExitOnOutOfMemoryError
   # A large machine keeps the JVM's default, which has room for the buffers of its many compiler threads.
   ((available_cores >= 8 && available_memory_mib >= 4096)) || optional -XX:ReservedCodeCacheSize=64m
+  # Less inlining and speculation halve the JIT compiler's work after a start. By default it compiles the request path into many
+  # of its callers, and all of them again when a new kind of client or buffer arrives.
+  optional -XX:FreqInlineSize=100 -XX:InlineSmallCode=1000 -XX:TypeProfileLevel=0
   printf '%s ' -Djava.awt.headless=true -Dfile.encoding=UTF-8 -Dio.netty.tryReflectionSetAccessible=true \
     -Dio.netty.leakDetection.level=disabled # follows one buffer in 128 to its end; the tests follow all of them
   printf '%s ' -Dio.netty.trackPinnedMemory=false # all threads would count each buffer in one place, and nobody reads it
