@@ -132,6 +132,11 @@ public final class OutboundFrame {
     return sizeInBytes;
   }
 
+  /** Returns the size of the record batches that are inserted without copying. */
+  public int insertedBytes() {
+    return sizeInBytes - buffer.readableBytes();
+  }
+
   /**
    * Returns the frame's buffer and passes its ownership to the caller, provided that the frame
    * consists of a single buffer.
@@ -152,7 +157,7 @@ public final class OutboundFrame {
    */
   public void transferTo(List<Object> parts) {
     int initialSize = parts.size();
-    int recordsBytes = sizeInBytes - buffer.readableBytes();
+    int recordsBytes = insertedBytes();
     int transferred = 0;
     try {
       for (RecordsInsertion insertion : insertions) {

@@ -1,6 +1,8 @@
 package io.castellan.server.net;
 
 import io.netty.channel.Channel;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.util.concurrent.Future;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
@@ -8,6 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.ToIntFunction;
 import org.jctools.queues.unpadded.MpscUnboundedUnpaddedArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -53,6 +56,15 @@ public final class ResponseQueue {
    */
   private static final int MIN_COUNTED_BYTES = 1024;
 
+  /** More than one, so that a client with one such request in flight never pauses. */
+  static final int MAX_UNSENT_BULK = 2;
+
+  /**
+   * What the socket may hold unsent while the peer requests more than it reads. Filling a whole
+   * send buffer of several megabytes takes about a millisecond of the event loop's turn.
+   */
+  private static final int BACKED_UP_SOCKET_BYTES = 128 * 1024;
+
   private static final int CHUNK = 16;
 
   private final Channel channel;
@@ -70,6 +82,8 @@ public final class ResponseQueue {
       new MpscUnboundedUnpaddedArrayQueue<>(CHUNK);
 
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
+  private Predicate<Object> isBulk = message -> false;
+  private int unsentBulk;
   private long outstandingBytes;
   private int outstandingWeight;
   private boolean full;
@@ -110,6 +124,14 @@ public final class ResponseQueue {
     this.discard = discard;
     backpressure.countQueuedResponses(queuedBytes::get);
     backpressure.expectResponsesWhile(() -> !slots.isEmpty() || !arrivals.isEmpty());
+  }
+
+  /**
+   * Pauses reading while {@link #MAX_UNSENT_BULK} such responses are unsent. It is for those that
+   * hold no memory, such as file regions, and so leave the channel writable.
+   */
+  public void limitUnsent(Predicate<Object> bulk) {
+    isBulk = bulk;
   }
 
   /**
@@ -258,6 +280,7 @@ public final class ResponseQueue {
         !paused
             && !closing
             && !full
+            && unsentBulk < MAX_UNSENT_BULK
             && !(throttled && outstandingWeight > 0)
             && queuedBytes.get() < PAUSE_QUEUED_BYTES
             && outstandingBytes < maxOutstandingBytes
@@ -373,11 +396,36 @@ public final class ResponseQueue {
     }
     inWrite = true;
     try {
-      channel.write(message, channel.voidPromise());
+      if (isBulk.test(message)) {
+        if (++unsentBulk == MAX_UNSENT_BULK) {
+          limitSocket(BACKED_UP_SOCKET_BYTES);
+        }
+        channel.write(message).addListener(this::onBulkSent);
+      } else {
+        channel.write(message, channel.voidPromise());
+      }
     } finally {
       inWrite = false;
     }
     flushNeeded = true;
+  }
+
+  private void onBulkSent(Future<?> sent) {
+    if (unsentBulk-- == MAX_UNSENT_BULK) {
+      limitSocket(0);
+    }
+    if (sent.isSuccess()) {
+      updatePaused();
+    } else if (channel.isRegistered()) {
+      channel.pipeline().fireExceptionCaught(sent.cause()); // As a void promise does.
+    }
+  }
+
+  /** Sets TCP_NOTSENT_LOWAT (tcp(7)), for which 0 is the system's default. */
+  private void limitSocket(int unsentBytes) {
+    if (channel instanceof EpollSocketChannel socket && socket.isOpen()) {
+      socket.config().setTcpNotSentLowAt(unsentBytes);
+    }
   }
 
   private void flush() {

@@ -74,6 +74,9 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
    */
   private static final int MAX_TASKS_BEFORE_RESPONSE = 2;
 
+  /** The size of records above which a response is worth tracking until it has been sent. */
+  private static final int BULK_BYTES = 32 * 1024;
+
   private static final Logger log = LoggerFactory.getLogger(KafkaConnection.class);
   private static final Logger requestLog = LoggerFactory.getLogger("kafka.request.logger");
 
@@ -130,6 +133,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
             KafkaConnection::memoryBytes,
             frame -> ((OutboundFrame) frame).release(),
             eventLoop);
+    responses.limitUnsent(frame -> ((OutboundFrame) frame).insertedBytes() > BULK_BYTES);
     this.rebalanceTimer = new AbandonedRebalanceTimer(codecs);
     this.listenerContext = listenerContext;
     this.produceLimiter = listenerContext.produceLimiter();
