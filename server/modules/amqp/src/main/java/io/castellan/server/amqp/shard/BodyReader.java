@@ -24,6 +24,7 @@ import java.util.function.Consumer;
 final class BodyReader {
   private static final long CACHE_BYTES = Math.min(2 << 20, Runtime.getRuntime().maxMemory() / 256);
   private static final int ENTRY_BYTES = 100;
+  private static final int READ_AHEAD_BLOCKS = 3;
 
   /** A message that an event waits for. */
   record Read(long location, Consumer<Message> then) {}
@@ -98,7 +99,8 @@ final class BodyReader {
       long offset = Block.offset(location);
       if (blocks.isEmpty() || offset > blocks.get(blocks.size() - 1).offset()) {
         try {
-          blocks = log.read(offset, committedOffset, 3 * Block.TARGET_BYTES);
+          int maxBytes = isSparse(reads, i) ? 1 : READ_AHEAD_BLOCKS * Block.TARGET_BYTES;
+          blocks = log.read(offset, committedOffset, maxBytes);
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
@@ -111,5 +113,16 @@ final class BodyReader {
                   location);
     }
     return blocks;
+  }
+
+  /**
+   * Returns whether the blocks after a message are of no use, as when the backlogs of many queues
+   * are interleaved. The last message is judged by the distance from the one before it.
+   */
+  private static boolean isSparse(List<Read> reads, int index) {
+    int later = Math.min(index + 1, reads.size() - 1);
+    return later > 0
+        && Block.offset(reads.get(later).location) - Block.offset(reads.get(later - 1).location)
+            >= READ_AHEAD_BLOCKS;
   }
 }

@@ -32,6 +32,8 @@ final class SimulatedLog implements RecordLog {
   /** The lowest offset that was read since the test last set this. */
   long lowestRead = Long.MAX_VALUE;
 
+  int blocksRead;
+
   SimulatedLog(Executor reader) {
     this.reader = reader;
   }
@@ -134,9 +136,9 @@ final class SimulatedLog implements RecordLog {
       throw new IOException("offset " + offset + " is not in the log");
     }
     lowestRead = Math.min(lowestRead, offset);
-    return List.copyOf(
-        entries.subList(
-            (int) offset, (int) Math.min(Math.min(endOffset, entries.size()), offset + 20)));
+    long end = Math.min(Math.min(endOffset, entries.size()), offset + Math.min(maxBytes, 20));
+    blocksRead += (int) (end - offset);
+    return List.copyOf(entries.subList((int) offset, (int) end));
   }
 
   @Override
