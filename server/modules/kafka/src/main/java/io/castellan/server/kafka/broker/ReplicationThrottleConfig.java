@@ -25,6 +25,7 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
   private final Supplier<ClusterImage> image;
   private final int brokerId;
   private final String side;
+  private final String rateKey;
   private volatile ParsedConfigs parsed = new ParsedConfigs(Map.of(), new ConcurrentHashMap<>());
 
   /**
@@ -44,11 +45,12 @@ final class ReplicationThrottleConfig implements ReplicationThrottle.Config {
     this.image = image;
     this.brokerId = brokerId;
     this.side = side;
+    this.rateKey = side + ".replication.throttled.rate";
   }
 
   @Override
   public long bytesPerSecond() {
-    return rate(image.get(), brokerId, side + ".replication.throttled.rate");
+    return rate(image.get(), brokerId, rateKey);
   }
 
   /**
