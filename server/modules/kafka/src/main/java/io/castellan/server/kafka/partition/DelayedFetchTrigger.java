@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,6 +64,7 @@ public final class DelayedFetchTrigger {
   /** The wake-up callback; null once the fetch is done. */
   private final AtomicReference<@Nullable Runnable> onReady;
 
+  private final BooleanSupplier isWanted;
   private final long missingBytes;
   private volatile List<Watch> watches;
 
@@ -75,6 +77,13 @@ public final class DelayedFetchTrigger {
    *     fetch's event loop
    */
   public DelayedFetchTrigger(long missingBytes, List<Watch> watches, Runnable onReady) {
+    this(missingBytes, watches, onReady, () -> true);
+  }
+
+  /** Creates a trigger that also counts as cancelled once {@code isWanted} returns false. */
+  public DelayedFetchTrigger(
+      long missingBytes, List<Watch> watches, Runnable onReady, BooleanSupplier isWanted) {
+    this.isWanted = isWanted;
     this.missingBytes = missingBytes;
     this.watches = List.copyOf(watches);
     this.onReady = new AtomicReference<>(onReady);
@@ -109,7 +118,7 @@ public final class DelayedFetchTrigger {
 
   /** Returns true if the fetch was woken, timed out or cancelled. */
   public boolean isDone() {
-    return onReady.get() == null;
+    return onReady.get() == null || !isWanted.getAsBoolean();
   }
 
   /** Wakes the delayed fetch, unless it has already been woken, timed out or cancelled. */

@@ -953,9 +953,10 @@ public final class Partition {
         role.isr().size() < effectiveMinIsr
             ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND
             : ErrorCode.NONE;
+    // First, so that a fetch session knows of every record that has been acknowledged.
+    delayedFetches.onProgress();
     delayedProduces.onHighWatermark(partitionLog.highWatermark(), outcome);
     delayedDeleteRecords.onProgress();
-    delayedFetches.onProgress();
     delayedFetches.parkedFollowers().onLogChanged(view(), isrManager);
   }
 

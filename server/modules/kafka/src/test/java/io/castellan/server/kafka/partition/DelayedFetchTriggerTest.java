@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.ManualClock;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
@@ -79,6 +80,18 @@ class DelayedFetchTriggerTest {
     assertEquals(10_000, woken.get());
     assertTrue(
         second.delayedFetches.size() <= 64, () -> "queue size: " + second.delayedFetches.size());
+  }
+
+  @Test
+  void triggersThatAreNoLongerWantedDoNotAccumulate() {
+    var watch = new DelayedFetchTrigger.Watch(first, 0, false, -1, false);
+    for (int i = 0; i < 1000; i++) {
+      AtomicBoolean wanted = new AtomicBoolean(true);
+      new DelayedFetchTrigger(1, List.of(watch), woken::incrementAndGet, wanted::get).start();
+      laneOne.runOnce();
+      wanted.set(false);
+    }
+    assertTrue(first.delayedFetches.size() <= 64);
   }
 
   @Test

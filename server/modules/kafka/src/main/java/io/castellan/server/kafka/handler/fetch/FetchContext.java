@@ -109,9 +109,9 @@ public final class FetchContext {
   }
 
   /**
-   * Marks the given partitions as idle, because the follower is caught up on them. The fetch
-   * session then skips them, starting with this request, until {@link FetchRequestPartition#wake}
-   * is called or a timeout expires.
+   * Marks the given partitions as idle, because the client is caught up on them. The fetch session
+   * then skips them, starting with this request, until {@link FetchRequestPartition#wake} is called
+   * or a timeout expires.
    *
    * @return false if nothing was marked, because there is no fetch session or a newer request is
    *     using it

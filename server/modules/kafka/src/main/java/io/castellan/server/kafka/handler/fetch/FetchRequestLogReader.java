@@ -54,7 +54,7 @@ final class FetchRequestLogReader {
   private final @Nullable FollowerProgressReporter replica;
   private final boolean byId;
   private final List<DelayedFetchTrigger.Watch> watches = new ArrayList<>();
-  private final List<FollowerProgressReporter.CaughtUpPartition> caughtUp = new ArrayList<>();
+  private final List<CaughtUpPartition> caughtUp = new ArrayList<>();
   private final List<PartitionFetchResult> results;
   private final BlockingFetchPartitionReads deferredReads = new BlockingFetchPartitionReads();
 
@@ -182,10 +182,8 @@ final class FetchRequestLogReader {
             readsToLogEnd,
             isolation == FetchIsolation.TXN_COMMITTED ? view.lastStableOffset() : -1,
             view.lastStableOffset() < view.highWatermark());
-    if (replica != null && replica.isCaughtUp(role, view, requested)) {
-      caughtUp.add(
-          new FollowerProgressReporter.CaughtUpPartition(
-              target, partition, role.leaderEpoch(), view, watch));
+    if (replica == null ? mayPark(view, requested) : replica.isCaughtUp(role, view, requested)) {
+      caughtUp.add(new CaughtUpPartition(target, partition, role.leaderEpoch(), view, watch));
     } else if (!view.isRemote(requested.fetchOffset())) {
       watches.add(watch);
     }
@@ -194,6 +192,17 @@ final class FetchRequestLogReader {
       replica.recordProgress(partition, role.leaderEpoch(), requested);
     }
     return result;
+  }
+
+  /**
+   * Returns whether a consumer's session may skip the partition until it has records. With a larger
+   * minimum, each partition's first record would cause a read that cannot complete the fetch.
+   */
+  private boolean mayPark(LogView view, Fetch.Request.Partition requested) {
+    return minBytes <= 1
+        && isolation != FetchIsolation.LOG_END
+        && requested.fetchOffset() == view.highWatermark()
+        && !view.isRemote(requested.fetchOffset());
   }
 
   /**
@@ -419,35 +428,36 @@ final class FetchRequestLogReader {
   }
 
   /**
-   * Returns the partitions that the delayed fetch must watch for new records. Partitions on which a
-   * follower is fully up to date are left out. The fetch session watches those instead, and skips
+   * Returns the partitions that the delayed fetch must watch for new records. Partitions on which
+   * the client is fully up to date are left out. The fetch session watches those instead, and skips
    * them in later fetches until they change.
    */
   List<DelayedFetchTrigger.Watch> watches() {
-    if (caughtUp.isEmpty()) {
-      // The client is not a follower that has caught up on any partition, so the delayed fetch
-      // watches all its partitions for new records.
-      return watches;
-    }
-    List<FollowerProgressReporter.CaughtUpPartition> upToDate =
-        caughtUp.stream().filter(FollowerProgressReporter.CaughtUpPartition::isUpToDate).toList();
-    boolean parked = park(upToDate);
-    for (FollowerProgressReporter.CaughtUpPartition entry : caughtUp) {
-      if (!parked || !entry.isUpToDate()) {
+    List<CaughtUpPartition> upToDate = new ArrayList<>(caughtUp.size());
+    for (CaughtUpPartition entry : caughtUp) {
+      if (entry.isUpToDate()) {
+        upToDate.add(entry);
+      } else {
         watches.add(entry.watch());
       }
+    }
+    if (!park(upToDate)) {
+      upToDate.forEach(entry -> watches.add(entry.watch()));
     }
     return watches;
   }
 
-  private boolean park(List<FollowerProgressReporter.CaughtUpPartition> upToDate) {
-    if (replica == null
-        || upToDate.isEmpty()
-        || !fetchContext.park(
-            upToDate.stream().map(FollowerProgressReporter.CaughtUpPartition::target).toList())) {
+  private boolean park(List<CaughtUpPartition> upToDate) {
+    List<FetchRequestPartition> targets = new ArrayList<>(upToDate.size());
+    upToDate.forEach(entry -> targets.add(entry.target()));
+    if (targets.isEmpty() || !fetchContext.park(targets)) {
       return false;
     }
-    replica.park(upToDate);
+    if (replica != null) {
+      replica.park(upToDate);
+    } else {
+      upToDate.forEach(entry -> entry.target().wakeOnRecords(entry.watch()));
+    }
     return true;
   }
 
@@ -477,8 +487,10 @@ final class FetchRequestLogReader {
       discard();
       return FetchHandler.errorResponse(outcome.error(), outcome.sessionId());
     }
-    // This response brings the follower fully up to date on the partitions in caughtUp. Mark them
+    // This response brings the client fully up to date on the partitions in caughtUp. Mark them
     // as idle, so that later fetches skip them until they change.
+    // A partition that failed has not been sent its offsets, and stays active.
+    caughtUp.removeIf(entry -> !entry.isUpToDate());
     park(caughtUp);
     return new Fetch.Response(
         0,

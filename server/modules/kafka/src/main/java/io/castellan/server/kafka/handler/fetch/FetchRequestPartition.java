@@ -3,6 +3,8 @@ package io.castellan.server.kafka.handler.fetch;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.server.kafka.partition.DelayedFetchTrigger;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +33,9 @@ public final class FetchRequestPartition {
    * session.
    */
   private volatile long lastFetchBeforeRemovalMs = Long.MIN_VALUE;
+
+  /** Whether a trigger from {@link #wakeOnRecords} is still waiting. */
+  private volatile boolean isWatched;
 
   FetchRequestPartition(String topic, Uuid topicId, Fetch.Request.Partition request) {
     this.topic = topic;
@@ -83,6 +88,24 @@ public final class FetchRequestPartition {
     if (sessionWakeups != null) {
       sessionWakeups.add(this, hasRecords);
     }
+  }
+
+  /** Calls {@link #wake} when a consumer can read more, or the partition's role changes. */
+  void wakeOnRecords(DelayedFetchTrigger.Watch watch) {
+    if (!isWatched) {
+      isWatched = true;
+      Runnable onRecords =
+          () -> {
+            isWatched = false;
+            wake(true);
+          };
+      new DelayedFetchTrigger(1, List.of(watch), onRecords, this::isInSession).start();
+    }
+  }
+
+  private boolean isInSession() {
+    FetchSessionDirtyPartitions sessionWakeups = wakeups;
+    return sessionWakeups != null && !sessionWakeups.isClosed();
   }
 
   /**

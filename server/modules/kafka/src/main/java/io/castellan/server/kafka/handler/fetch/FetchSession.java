@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * in every request (KIP-227). A thread must take exclusive access to the session before reading or
  * changing it. The fields that other threads read for eviction are volatile.
  *
- * <p>Partitions with nothing new for a follower are marked as idle ("parked") and skipped until
- * they change, so the cost of a fetch is proportional to what changed. Idle partitions are also
- * read again periodically.
+ * <p>Partitions with nothing new are marked as idle ("parked") and skipped until they change, so
+ * the cost of a fetch is proportional to what changed. Idle partitions are also read again
+ * periodically.
  */
 final class FetchSession {
   /** The epoch of a session's first incremental request. */

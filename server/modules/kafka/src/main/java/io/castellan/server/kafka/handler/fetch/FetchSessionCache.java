@@ -51,6 +51,12 @@ public final class FetchSessionCache {
   /** The longest legal topic name. Longer names are never cached. */
   private static final int MAX_TOPIC_NAME_LENGTH = 249;
 
+  /**
+   * How long a consumer's idle partition goes unread. Only that read finds a revoked ACL, a new log
+   * start offset or a better replica.
+   */
+  static final long MAX_CONSUMER_PARK_MS = 1000;
+
   private final int slots;
   private final Clock clock;
   private final long maxParkMs;
@@ -61,8 +67,8 @@ public final class FetchSessionCache {
    * Creates an empty cache.
    *
    * @param slots the maximum number of sessions
-   * @param maxParkMs the longest time for which a session skips an idle partition; see {@link
-   *     FetchContext#park}
+   * @param maxParkMs the longest time for which a follower's session skips an idle partition; see
+   *     {@link FetchContext#park}
    */
   public FetchSessionCache(int slots, Clock clock, long maxParkMs) {
     this.slots = slots;
@@ -78,7 +84,7 @@ public final class FetchSessionCache {
   public FetchContext newContext(Fetch.Request request, boolean usesTopicIds) {
     if (request.sessionEpoch() == INITIAL_EPOCH || request.sessionEpoch() == FINAL_EPOCH) {
       if (request.sessionId() != NO_SESSION) {
-        sessions.remove(request.sessionId());
+        remove(sessions.get(request.sessionId()));
       }
       return FetchContext.full(
           this, request, usesTopicIds, requestedPartitions(request), request.sessionEpoch());
@@ -105,7 +111,7 @@ public final class FetchSessionCache {
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR);
     }
     if (hasOversizedTopicName(request)) {
-      sessions.remove(session.id(), session);
+      remove(session);
       // FETCH_SESSION_ID_NOT_FOUND makes the client fall back to full fetch requests.
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
@@ -113,16 +119,16 @@ public final class FetchSessionCache {
     long nowMs = clock.monotonicMs();
     session.update(request, nowMs);
     if (session.size() > before && partitionCount() > MAX_PARTITIONS) {
-      sessions.remove(session.id(), session);
+      remove(session);
       return FetchContext.failed(this, request, ErrorCode.FETCH_SESSION_ID_NOT_FOUND);
     }
     if (session.size() == 0) {
-      sessions.remove(session.id(), session);
+      remove(session);
       return FetchContext.full(
           this, request, usesTopicIds, requestedPartitions(request), FINAL_EPOCH);
     }
     session.advance(nowMs);
-    session.wakeAll(nowMs, maxParkMs);
+    session.wakeAll(nowMs, session.isFollower() ? maxParkMs : MAX_CONSUMER_PARK_MS);
     return FetchContext.incremental(this, request, session);
   }
 
@@ -212,6 +218,14 @@ public final class FetchSessionCache {
     return false;
   }
 
+  private boolean remove(@Nullable FetchSession session) {
+    if (session == null) {
+      return false;
+    }
+    session.wakeups().close();
+    return sessions.remove(session.id(), session);
+  }
+
   private int freeId() {
     int id;
     do {
@@ -224,7 +238,9 @@ public final class FetchSessionCache {
     if (partitionCount() + size > MAX_PARTITIONS) {
       // Evict idle sessions, so that abandoned ones do not count against the limit on cached
       // partitions forever.
-      sessions.values().removeIf(session -> nowMs - session.lastUsedMs() > MIN_EVICTION_AGE_MS);
+      sessions.values().stream()
+          .filter(session -> nowMs - session.lastUsedMs() > MIN_EVICTION_AGE_MS)
+          .forEach(this::remove);
       if (partitionCount() + size > MAX_PARTITIONS) {
         return false;
       }
@@ -233,7 +249,7 @@ public final class FetchSessionCache {
       return true;
     }
     FetchSession victim = findEvictionCandidate(follower, size, id, nowMs);
-    return victim != null && sessions.remove(victim.id(), victim);
+    return remove(victim);
   }
 
   private @Nullable FetchSession findEvictionCandidate(

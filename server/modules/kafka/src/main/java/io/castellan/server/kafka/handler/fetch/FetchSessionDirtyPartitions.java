@@ -17,6 +17,16 @@ final class FetchSessionDirtyPartitions {
   private final AtomicReference<@Nullable Runnable> listener = new AtomicReference<>();
   private volatile boolean recordsAvailable;
   private volatile long lastFetchMs;
+  private volatile boolean closed;
+
+  /** Lets the partitions forget a session that has left the cache. */
+  void close() {
+    closed = true;
+  }
+
+  boolean isClosed() {
+    return closed;
+  }
 
   /** Records the time of a fetch in this session. */
   void onFetch(long nowMs) {

@@ -5,7 +5,6 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.partition.CaughtUpFollower;
-import io.castellan.server.kafka.partition.DelayedFetchTrigger;
 import io.castellan.server.kafka.partition.FollowerFetchProgress;
 import io.castellan.server.kafka.partition.PartitionHandle;
 import io.castellan.server.kafka.partition.PartitionRole;
@@ -80,28 +79,6 @@ final class FollowerProgressReporter {
     throttle.record(new TopicPartition(topic, partition), bytes);
   }
 
-  /**
-   * A partition on which the follower is caught up: the fetch offset and the high watermark both
-   * equal the log end offset.
-   *
-   * @param watch wakes the follower's delayed fetch when new records arrive. It is not needed if
-   *     the fetch session tracks changes to this partition itself.
-   */
-  record CaughtUpPartition(
-      FetchRequestPartition target,
-      PartitionHandle partition,
-      int leaderEpoch,
-      LogView view,
-      DelayedFetchTrigger.Watch watch) {
-
-    /**
-     * Returns whether the follower already knows the current high watermark and log start offset.
-     */
-    boolean isUpToDate() {
-      return target.hasSentOffsets(view.highWatermark(), view.logStartOffset());
-    }
-  }
-
   private record ParkedSessionPartition(FetchRequestPartition target, int brokerId)
       implements CaughtUpFollower {
     @Override
@@ -132,19 +109,21 @@ final class FollowerProgressReporter {
   void park(List<CaughtUpPartition> caughtUp) {
     Map<Lane, List<CaughtUpPartition>> byLane = new LinkedHashMap<>();
     for (CaughtUpPartition entry : caughtUp) {
-      byLane.computeIfAbsent(entry.partition.lane(), lane -> new ArrayList<>()).add(entry);
+      byLane.computeIfAbsent(entry.partition().lane(), lane -> new ArrayList<>()).add(entry);
     }
     byLane.forEach(
         (lane, laneEntries) ->
             runOnLane(
-                laneEntries.get(0).partition,
+                laneEntries.get(0).partition(),
                 () ->
                     laneEntries.forEach(
                         entry ->
-                            entry.partition.parkFollower(
-                                new ParkedSessionPartition(entry.target, brokerId),
-                                entry.leaderEpoch,
-                                entry.view))));
+                            entry
+                                .partition()
+                                .parkFollower(
+                                    new ParkedSessionPartition(entry.target(), brokerId),
+                                    entry.leaderEpoch(),
+                                    entry.view()))));
   }
 
   private static void runOnLane(PartitionHandle partition, Runnable task) {
