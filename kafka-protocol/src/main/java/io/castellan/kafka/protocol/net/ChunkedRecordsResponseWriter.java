@@ -43,6 +43,7 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
 
   private final ArrayDeque<PendingWrite> pendingWrites = new ArrayDeque<>();
   private @Nullable RecordsStream stream;
+  private @Nullable ChannelPromise streamPromise;
   private int remainingBytes;
 
   /**
@@ -113,6 +114,7 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
   private void begin(ChannelHandlerContext ctx, PendingWrite next) {
     if (next.message() instanceof RecordsStream newStream) {
       stream = newStream;
+      streamPromise = next.promise().isVoid() ? null : next.promise();
       remainingBytes = newStream.sizeInBytes();
       if (blockingWrite != null && blockingWrite.isSuccess()) {
         blockingWrite = null;
@@ -160,7 +162,9 @@ final class ChunkedRecordsResponseWriter extends ChannelDuplexHandler {
       stream = null;
       source.release();
     }
-    ChannelFuture write = ctx.write(part).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
+    ChannelPromise promise = last && streamPromise != null ? streamPromise : ctx.newPromise();
+    ChannelFuture write =
+        ctx.write(part, promise).addListener(ChannelFutureListener.CLOSE_ON_FAILURE);
     if (!last || unsentBytes >= MAX_UNSENT_BYTES) {
       blockingWrite = write;
     }
