@@ -40,19 +40,22 @@ final class ClusterLoadBenchmark {
                 .add(Roles.COMBINED, 1, 2, 3)) {
       KraftBenchmark.start(cluster, server);
       List<ServerProcess> nodes = cluster.brokers().stream().map(cluster::process).toList();
-      try (SteadyLoad load = start(cluster, 100)) {
+      String topic = createTopic(cluster, 100);
+      try (SteadyLoad load = start(cluster, topic)) {
         measure(server, nodes, load, "cluster, 100 partitions, ", figures);
-        figures.put("cluster, 100 partitions, peak records/s", (double) peakRate(load));
       }
-      try (SteadyLoad load = start(cluster, 1_000)) {
+      try (SteadyLoad load = start(cluster, createTopic(cluster, 1_000))) {
         measure(server, nodes, load, "cluster, 1,000 partitions, ", figures);
+      }
+      // Last, because it gives each server another amount of work.
+      try (SteadyLoad load = start(cluster, topic)) {
+        figures.put("cluster, 100 partitions, peak records/s", (double) peakRate(load));
       }
     }
     return figures;
   }
 
-  /** Returns a load on a new topic, once its groups have formed. */
-  private static SteadyLoad start(KraftCluster cluster, int partitions) {
+  private static String createTopic(KraftCluster cluster, int partitions) {
     String topic = "steady-" + partitions;
     try (Admin admin = cluster.admin()) {
       admin
@@ -62,6 +65,11 @@ final class ClusterLoadBenchmark {
           .toCompletableFuture()
           .join();
     }
+    return topic;
+  }
+
+  /** Returns a load once its groups have formed. */
+  private static SteadyLoad start(KraftCluster cluster, String topic) {
     SteadyLoad load = new SteadyLoad(cluster.bootstrap(), topic);
     load.run(RATE, RATE);
     return load;

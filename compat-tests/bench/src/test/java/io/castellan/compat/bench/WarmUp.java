@@ -11,7 +11,7 @@ import java.util.Locale;
  *
  * @param cpuSeconds the servers' CPU time in each round
  */
-record WarmUp(List<Double> cpuSeconds) {
+record WarmUp(List<Double> cpuSeconds, boolean isSteady) {
   private static final int STEADY_ROUNDS = 3;
   private static final int MAX_ROUNDS = 40;
   private static final double STEADY_JIT_SHARE = 0.1;
@@ -44,7 +44,7 @@ record WarmUp(List<Double> cpuSeconds) {
     if (steady < STEADY_ROUNDS) {
       System.err.println("  " + label + " is not steady after " + cpuSeconds.size() + " rounds");
     }
-    return new WarmUp(cpuSeconds);
+    return new WarmUp(cpuSeconds, steady >= STEADY_ROUNDS);
   }
 
   private static double totalSeconds(List<ServerProcess> servers) {
@@ -57,8 +57,11 @@ record WarmUp(List<Double> cpuSeconds) {
         .sum();
   }
 
-  /** Returns the mean CPU seconds of the steady rounds. */
+  /** Returns the mean CPU seconds of the steady rounds, or NaN if the load never became steady. */
   double steadySeconds() {
+    if (!isSteady) {
+      return Double.NaN;
+    }
     return sum(cpuSeconds.subList(cpuSeconds.size() - STEADY_ROUNDS, cpuSeconds.size()))
         / STEADY_ROUNDS;
   }
