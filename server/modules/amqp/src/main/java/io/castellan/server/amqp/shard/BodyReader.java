@@ -24,7 +24,7 @@ import java.util.function.Consumer;
 final class BodyReader {
   private static final long CACHE_BYTES = Math.min(2 << 20, Runtime.getRuntime().maxMemory() / 256);
   private static final int ENTRY_BYTES = 100;
-  private static final int READ_AHEAD_BLOCKS = 3;
+  private static final int READ_AHEAD_BYTES = 3 * Block.TARGET_BYTES;
 
   /** A message that an event waits for. */
   record Read(long location, Consumer<Message> then) {}
@@ -99,7 +99,7 @@ final class BodyReader {
       long offset = Block.offset(location);
       if (blocks.isEmpty() || offset > blocks.get(blocks.size() - 1).offset()) {
         try {
-          int maxBytes = isSparse(reads, i) ? 1 : READ_AHEAD_BLOCKS * Block.TARGET_BYTES;
+          int maxBytes = isSparse(reads, i, blocks) ? 1 : READ_AHEAD_BYTES;
           blocks = log.read(offset, committedOffset, maxBytes);
         } catch (IOException e) {
           throw new UncheckedIOException(e);
@@ -116,13 +116,16 @@ final class BodyReader {
   }
 
   /**
-   * Returns whether the blocks after a message are of no use, as when the backlogs of many queues
-   * are interleaved. The last message is judged by the distance from the one before it.
+   * Returns whether reading ahead would not reach the next message, as when the backlogs of many
+   * queues are interleaved. The blocks that were just read suggest the size of those in between.
    */
-  private static boolean isSparse(List<Read> reads, int index) {
+  private static boolean isSparse(List<Read> reads, int index, List<RecordLog.Entry> justRead) {
+    if (justRead.isEmpty()) {
+      return false;
+    }
     int later = Math.min(index + 1, reads.size() - 1);
-    return later > 0
-        && Block.offset(reads.get(later).location) - Block.offset(reads.get(later - 1).location)
-            >= READ_AHEAD_BLOCKS;
+    long distance =
+        Block.offset(reads.get(later).location) - Block.offset(reads.get(later - 1).location);
+    return distance * requireNonNull(justRead.get(0).value()).length >= READ_AHEAD_BYTES;
   }
 }

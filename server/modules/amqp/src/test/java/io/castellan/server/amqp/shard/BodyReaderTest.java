@@ -12,15 +12,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 class BodyReaderTest {
   /** The simulated log reads 20 blocks ahead. */
   @ParameterizedTest
-  @CsvSource({"1, 20", "50, 10"})
-  void readsAheadOnlyWhereTheMessagesAreClose(int distance, int blocksRead) {
+  @CsvSource({"1, 5000, 20", "10, 1, 100", "50, 5000, 29"})
+  void readsAheadOnlyWhereTheMessagesAreClose(int distance, int bodyBytes, int blocksRead) {
     SimulatedLog log = new SimulatedLog(Runnable::run);
     Block.Writer writer = new Block.Writer(0);
     List<Long> locations = new ArrayList<>();
     for (int i = 0; i < 500; i++) {
       locations.add(writer.nextLocation());
       writer.enqueue(
-          List.of(), new Message("", "" + i, List.of(), new byte[2], new byte[1], true, 0, 0));
+          List.of(),
+          new Message("", "" + i, List.of(), new byte[2], new byte[bodyBytes], true, 0, 0));
       log.append(0, List.of(writer.seal()), done -> {});
     }
     List<Integer> wanted = IntStream.range(0, 10).mapToObj(i -> i * distance).toList();
