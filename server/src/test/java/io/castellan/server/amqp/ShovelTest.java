@@ -164,14 +164,20 @@ class ShovelTest {
     awaitStatus("forwarded", String.valueOf(before));
 
     lockOutMover();
+    var shovelled =
+        MessageProperties.BASIC.builder().headers(Map.of("x-kafka-partition", 7)).build();
     for (String key : numbers(before, 15)) {
-      channel.basicPublish("amq.fanout", key, null, key.getBytes(UTF_8));
+      channel.basicPublish("amq.fanout", key, shovelled, key.getBytes(UTF_8));
     }
     channel.waitForConfirmsOrDie(60_000);
     admitMover();
 
     assertEquals(Set.copyOf(numbers(0, 15)), Set.copyOf(take("b", 15)));
     awaitStatus("forwarded", "15");
+    lockOutMover();
+    publish("a", 15, 16);
+    admitMover();
+    assertEquals(numbers(15, 16), take("b", 1));
   }
 
   private void admitMover() throws Exception {

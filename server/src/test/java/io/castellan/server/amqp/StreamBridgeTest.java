@@ -304,6 +304,10 @@ class StreamBridgeTest {
     }
     Map<String, Object> skipTwo = with(FIRST, "x-kafka-offsets", Map.of("0", 1, "2", 99));
     assertEquals(List.of("1"), take(consume(channel, "view", skipTwo), 1));
+    Delivery start = next(consume(channel, "view", Map.of("x-kafka-announce-offsets", true)));
+    assertEquals(
+        Map.of("x-kafka-offsets", Map.of("0", 1L, "1", 1L, "2", 1L)),
+        start.getProperties().getHeaders());
     // Together these exceed the topic's limit, and the last does alone.
     publish(channel, "view", numbers(0, 200));
     channel.waitForConfirmsOrDie();

@@ -100,6 +100,13 @@ final class ShovelIntake {
       return false;
     }
     Delivery delivery = requireNonNull(subscription).poll(waitMs);
+    if (delivery != null
+        && delivery.method().deliveryTag() == 1
+        && position.takeAnnouncement(delivery)) {
+      link().send(new BasicMethod.Ack(1, false));
+      flush();
+      return take(waitMs);
+    }
     if (delivery != null) {
       batch.put(delivery.method().deliveryTag(), delivery);
       count(size(delivery));

@@ -18,10 +18,12 @@ final class StreamPosition {
   private static final String OFFSET = "x-stream-offset";
   private static final String PARTITION = "x-kafka-partition";
   private static final String PARTITION_OFFSETS = "x-kafka-offsets";
+  private static final String ANNOUNCE = "x-kafka-announce-offsets";
 
   private final Map<String, FieldValue> partitions = new HashMap<>();
   private FieldTable arguments;
   private boolean moved;
+  private boolean announced;
 
   StreamPosition(FieldTable consumerArguments) {
     arguments = consumerArguments;
@@ -38,15 +40,18 @@ final class StreamPosition {
     return moved;
   }
 
+  /** Only Castellan knows the two arguments for partitions. Other servers ignore them. */
   FieldTable consumerArguments() {
-    return partitions.isEmpty()
+    return isStream()
         ? arguments
-        : arguments.with(PARTITION_OFFSETS, FieldValue.of(FieldTable.of(partitions)));
+            .with(PARTITION_OFFSETS, FieldValue.of(FieldTable.of(partitions)))
+            .with(ANNOUNCE, FieldValue.of(true))
+        : arguments;
   }
 
   /**
-   * Turns a start that moves with the clock into a time, for the partitions that deliver nothing
-   * before the consumer is lost.
+   * Turns a start that moves with the clock into a time, for a source that announces no offsets and
+   * delivers nothing before the consumer is lost.
    *
    * @param nowMs a time before the consumer started
    */
@@ -58,21 +63,37 @@ final class StreamPosition {
     }
   }
 
+  /** Takes the offsets from a consumer's first delivery, or returns false if it is a message. */
+  boolean takeAnnouncement(Delivery delivery) {
+    FieldTable headers = headers(delivery);
+    FieldTable offsets =
+        requireNonNullElse(headers.get(PARTITION_OFFSETS), FieldValue.VOID).asTable();
+    if (!isStream() || offsets == null || headers.get(OFFSET) != null) {
+      return false;
+    }
+    announced = true;
+    partitions.putAll(offsets.entries());
+    return true;
+  }
+
   /** Moves behind the message, after all earlier ones have been passed on. */
   void pass(Delivery delivery) {
-    FieldTable headers =
-        requireNonNullElse(
-            BasicProperties.parse(delivery.content().properties()).headers(), FieldTable.EMPTY);
+    FieldTable headers = headers(delivery);
     Long offset = requireNonNullElse(headers.get(OFFSET), FieldValue.VOID).asLong();
     Long partition = requireNonNullElse(headers.get(PARTITION), FieldValue.VOID).asLong();
     if (offset == null) {
       return;
     }
     moved = true;
-    if (partition == null) {
+    if (partition == null && !announced) {
       arguments = arguments.with(OFFSET, FieldValue.of(offset + 1));
     } else {
-      partitions.put(partition.toString(), FieldValue.of(offset + 1));
+      partitions.put(requireNonNullElse(partition, 0L).toString(), FieldValue.of(offset + 1));
     }
+  }
+
+  private static FieldTable headers(Delivery delivery) {
+    return requireNonNullElse(
+        BasicProperties.parse(delivery.content().properties()).headers(), FieldTable.EMPTY);
   }
 }

@@ -128,6 +128,8 @@ final class RecordMapper {
     headers.put(OFFSET, FieldValue.of(record.offset()));
     if (partition >= 0) {
       headers.put(PARTITION, FieldValue.of(partition));
+    } else {
+      headers.remove(PARTITION); // A shovel may have brought it from another stream.
     }
     return new Message(
         requireNonNullElse(text(own.get(EXCHANGE)), ""),

@@ -5,6 +5,7 @@ import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.castellan.amqp.protocol.AmqpException;
+import io.castellan.amqp.protocol.BasicProperties;
 import io.castellan.amqp.protocol.FieldTable;
 import io.castellan.amqp.protocol.FieldValue;
 import io.castellan.amqp.protocol.ReplyCode;
@@ -14,7 +15,9 @@ import io.castellan.server.amqp.message.Message;
 import io.castellan.server.amqp.queue.Outcome;
 import io.castellan.server.amqp.relay.Confirm;
 import io.castellan.server.amqp.relay.QueueClient;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 final class StreamConsumer implements QueueClient.Subscription, QueueClient.Receipt {
   private static final String FILTER_VALUE = "x-stream-filter-value";
 
+  /** Asks for a first, empty message whose header says where each partition starts. */
+  private static final String ANNOUNCE = "x-kafka-announce-offsets";
+
   /** How much is delivered before the socket has taken it, and in one turn of the event loop. */
   private static final int WINDOW_BYTES = 256 * 1024;
 
@@ -42,6 +48,7 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
   private final long minOffset;
   private final Set<String> filters;
   private final boolean matchesUnfiltered;
+  private @Nullable Message announcement;
   private int unacked;
   private long unsentBytes;
   private boolean scheduled;
@@ -71,6 +78,9 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
     this.filters = filters(options.arguments().get("x-stream-filter"));
     this.matchesUnfiltered =
         FieldValue.of(true).equals(options.arguments().get("x-stream-match-unfiltered"));
+    if (FieldValue.of(true).equals(options.arguments().get(ANNOUNCE))) {
+      announcement = announce(source.positions);
+    }
     this.reader =
         new TopicReader(
             worker,
@@ -84,6 +94,16 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
       reader.startWithWholeBatches();
     }
     counts.consumers.increment();
+  }
+
+  private Message announce(long[] positions) {
+    Map<String, FieldValue> offsets = new HashMap<>();
+    for (int partition = 0; partition < positions.length; partition++) {
+      offsets.put(String.valueOf(partition), FieldValue.of(positions[partition]));
+    }
+    FieldTable headers =
+        FieldTable.EMPTY.with(StartOffset.PARTITION_OFFSETS, FieldValue.of(FieldTable.of(offsets)));
+    return Message.of("", queue.name(), BasicProperties.EMPTY.withHeaders(headers), new byte[0]);
   }
 
   private static Set<String> filters(@Nullable FieldValue argument) {
@@ -114,12 +134,14 @@ final class StreamConsumer implements QueueClient.Subscription, QueueClient.Rece
         worker.loop().schedule(this::deliver, 0, TimeUnit.MILLISECONDS);
         return;
       }
-      Message message = reader.poll();
+      boolean announces = announcement != null;
+      Message message = announces ? announcement : reader.poll();
+      announcement = null;
       if (message == null) {
         break;
       }
       readBytes += message.size();
-      if (isWanted(message)) {
+      if (announces || isWanted(message)) {
         unacked++;
         unsentBytes += message.size();
         counts.delivered.increment();
