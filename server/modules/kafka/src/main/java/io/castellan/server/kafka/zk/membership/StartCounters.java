@@ -9,6 +9,7 @@ import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.membership.BackupCheck;
 import io.castellan.server.kafka.metadata.AssignedReplica;
 import io.castellan.server.kafka.metadata.ClusterImage;
+import io.castellan.server.kafka.metadata.TopicImage;
 import io.castellan.server.kafka.partition.LogDirectories;
 import io.castellan.server.kafka.store.TopicStore;
 import io.castellan.server.kafka.zk.data.ClusterIdZnode;
@@ -29,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -210,14 +212,23 @@ final class StartCounters {
     }
   }
 
-  /** The topic ids tell apart a topic that was created again and has reached the same offsets. */
+  /**
+   * Other records can reach the same offsets: in a topic that was created again, which has another
+   * id, and in a follower that was truncated, which takes another leader epoch.
+   */
   private static String digest(LogDirectory directory, ClusterImage image) {
     String offsets = directory.closedOffsets();
     if (offsets == null) {
       return NO_DIGEST;
     }
-    var ids = image.topics().values().stream().map(topic -> topic.id().toString()).sorted();
-    return UUID.nameUUIDFromBytes((offsets + ids.toList()).getBytes(UTF_8)).toString();
+    StringBuilder text = new StringBuilder(offsets);
+    for (TopicImage topic : new TreeMap<>(image.topics()).values()) {
+      text.append(topic.id());
+      topic.partitions().stream()
+          .filter(partition -> partition.replicas().size() > 1)
+          .forEach(partition -> text.append(' ').append(partition.leaderEpoch()));
+    }
+    return UUID.nameUUIDFromBytes(text.toString().getBytes(UTF_8)).toString();
   }
 
   private void advance(long timeoutMs, Function<LogDirectory, String> digests) throws Exception {
