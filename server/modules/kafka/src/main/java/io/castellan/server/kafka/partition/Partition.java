@@ -80,6 +80,8 @@ public final class Partition {
 
   private volatile long readableBytes;
   private volatile long appendedBytes;
+  private long countedBytes;
+  private long lastReadableStep = 1;
 
   /** The highest log start offset in the ISR. Known only to a leader with followers. */
   private volatile long maxIsrLogStartOffset = Long.MAX_VALUE;
@@ -561,7 +563,7 @@ public final class Partition {
       return e.isRetriable() ? follower.onFailure() : new NextReplicaFetcherStep.Stop();
     }
     if (partitionLog.highWatermark() > highWatermark) {
-      readableBytes = appendedBytes;
+      countReadable();
       delayedFetches.onProgress();
     }
     return next;
@@ -945,9 +947,7 @@ public final class Partition {
             : manager.highWatermark(partitionLog.highWatermark(), end, effectiveMinIsr);
     if (newHighWatermark > partitionLog.highWatermark()) {
       partitionLog.updateHighWatermark(newHighWatermark);
-      // Count all appended bytes as readable, although the high watermark may cover only some of
-      // them. A delayed fetch that is woken too early reads again and keeps waiting.
-      readableBytes = appendedBytes;
+      countReadable();
     }
     ErrorCode outcome =
         role.isr().size() < effectiveMinIsr
@@ -958,6 +958,20 @@ public final class Partition {
     delayedProduces.onHighWatermark(partitionLog.highWatermark(), outcome);
     delayedDeleteRecords.onProgress();
     delayedFetches.parkedFollowers().onLogChanged(view(), isrManager);
+  }
+
+  /**
+   * Counts all appended bytes as readable, although the new high watermark may cover only some. A
+   * delayed fetch that is woken too early reads again and keeps waiting. It is woken again when the
+   * high watermark covers more of the same bytes, because they then count again.
+   */
+  @SuppressWarnings("NonAtomicVolatileUpdate") // Only the lane writes the count.
+  private void countReadable() {
+    if (appendedBytes > countedBytes) {
+      lastReadableStep = appendedBytes - countedBytes;
+      countedBytes = appendedBytes;
+    }
+    readableBytes += lastReadableStep;
   }
 
   DelayedFetchQueue delayedFetches() {

@@ -10,6 +10,7 @@ import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.server.kafka.network.Authorizer;
 import io.castellan.server.kafka.network.ListenerContext;
+import io.castellan.server.kafka.partition.FollowerFetchProgress;
 import io.castellan.server.kafka.quota.ClientQuotaManager;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -82,6 +83,22 @@ class IdlePartitionFetchTest {
     assertEquals(List.of(), receive(send(1, at("idle", 1))).responses());
     append("idle");
     assertEquals(2, only("idle", send(0)).highWatermark(), "a fetch that does not wait");
+  }
+
+  @Test
+  void eachStepOfTheHighWatermarkEndsTheWait() throws Exception {
+    int follower = TestBrokerWithoutZooKeeper.BROKER + 1;
+    broker.createTopic("r", 1, List.of(TestBrokerWithoutZooKeeper.BROKER, follower), Map.of());
+    append("r");
+    append("r");
+    for (int offset = 0; offset < 2; offset++) {
+      receive(send(1, at("r", offset)));
+      int waiting = send(FOREVER_MS);
+      broker
+          .partition("r", 0)
+          .onFollowerFetch(new FollowerFetchProgress(follower, -1, 0, offset + 1, 0));
+      assertEquals(offset + 1, only("r", waiting).highWatermark());
+    }
   }
 
   @Test
