@@ -57,8 +57,8 @@ public final class BenchmarkMain {
     // Extend the test harness's timeouts, because some servers need a long time to load or shut
     // down.
     System.setProperty("castellan.patience", "10");
-    // The clients that run in this process would log their configs between the results.
-    System.setProperty("castellan.log.level", "WARN");
+    // The clients that run in this process would log configs and retries between the results.
+    System.setProperty("castellan.log.level", "ERROR");
     List<BenchmarkRun> runs = new ArrayList<>();
     try (BenchmarkLoadGenerator loadGenerator = new BenchmarkLoadGenerator()) {
       for (int i = 0; i < options.runs(); i++) {

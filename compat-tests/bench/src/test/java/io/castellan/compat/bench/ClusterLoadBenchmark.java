@@ -40,22 +40,24 @@ final class ClusterLoadBenchmark {
                 .add(Roles.COMBINED, 1, 2, 3)) {
       KraftBenchmark.start(cluster, server);
       List<ServerProcess> nodes = cluster.brokers().stream().map(cluster::process).toList();
-      String topic = createTopic(cluster, 100);
-      try (SteadyLoad load = start(cluster, topic)) {
-        measure(server, nodes, load, "cluster, 100 partitions, ", figures);
+      try (SteadyLoad load = start(cluster, 100)) {
+        String label = "cluster, 100 partitions, ";
+        figures.put(label + "warm-up CPU s", measure(server, nodes, load, label, figures));
+        figures.put(
+            label + "memory MiB",
+            nodes.stream().mapToLong(node -> node.usage().residentBytes()).sum() / 1048576.0);
+        figures.put(label + "peak records/s", (double) peakRate(load));
       }
-      try (SteadyLoad load = start(cluster, createTopic(cluster, 1_000))) {
+      // The servers have had different peaks, so their warm-up and memory no longer compare.
+      try (SteadyLoad load = start(cluster, 1_000)) {
         measure(server, nodes, load, "cluster, 1,000 partitions, ", figures);
-      }
-      // Last, because it gives each server another amount of work.
-      try (SteadyLoad load = start(cluster, topic)) {
-        figures.put("cluster, 100 partitions, peak records/s", (double) peakRate(load));
       }
     }
     return figures;
   }
 
-  private static String createTopic(KraftCluster cluster, int partitions) {
+  /** Returns a load on a new topic, once its groups have formed. */
+  private static SteadyLoad start(KraftCluster cluster, int partitions) {
     String topic = "steady-" + partitions;
     try (Admin admin = cluster.admin()) {
       admin
@@ -65,17 +67,13 @@ final class ClusterLoadBenchmark {
           .toCompletableFuture()
           .join();
     }
-    return topic;
-  }
-
-  /** Returns a load once its groups have formed. */
-  private static SteadyLoad start(KraftCluster cluster, String topic) {
     SteadyLoad load = new SteadyLoad(cluster.bootstrap(), topic);
     load.run(RATE, RATE);
     return load;
   }
 
-  private static void measure(
+  /** Adds the steady figures, and returns the CPU seconds of the warm-up. */
+  private static double measure(
       KraftServer server,
       List<ServerProcess> nodes,
       SteadyLoad load,
@@ -86,10 +84,7 @@ final class ClusterLoadBenchmark {
     WarmUp rounds = WarmUp.of(server.name(), nodes, () -> p99.add(load.run(records, RATE)));
     figures.put(label + "CPU µs/record", rounds.steadySeconds() * 1e6 / records);
     figures.put(label + "p99 ms", WarmUp.steadyMedian(p99));
-    figures.put(label + "warm-up CPU s", rounds.extraSeconds());
-    figures.put(
-        label + "memory MiB",
-        nodes.stream().mapToLong(node -> node.usage().residentBytes()).sum() / 1048576.0);
+    return rounds.extraSeconds();
   }
 
   /** Raises the rate in steps, and returns the last one that kept the p99 within its limit. */
