@@ -17,15 +17,18 @@ record BenchmarkResult(String label, double apache, double castellan) {
 
   /**
    * Returns the result with the median ratio, among one row's results from several runs. Results
-   * without a value for Apache are ordered by Castellan's value.
+   * without a ratio count only if none has one, and are then ordered by Castellan's value.
    */
   static BenchmarkResult median(List<BenchmarkResult> runs) {
-    return runs.stream()
+    List<BenchmarkResult> compared =
+        runs.stream().filter(run -> !Double.isNaN(run.ratio())).toList();
+    List<BenchmarkResult> counted = compared.isEmpty() ? runs : compared;
+    return counted.stream()
         .sorted(
             Comparator.comparingDouble(BenchmarkResult::ratio)
                 .thenComparingDouble(BenchmarkResult::castellan))
         .toList()
-        .get(runs.size() / 2);
+        .get(counted.size() / 2);
   }
 
   double ratio() {
