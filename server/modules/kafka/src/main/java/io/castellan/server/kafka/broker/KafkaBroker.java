@@ -254,10 +254,11 @@ public final class KafkaBroker implements AutoCloseable {
             connector.connect(
                 config, network.controlPlane(), directories.online().get(0).path(), runtime));
     runtime.killed().thenRun(lifecycle::abandonSessionOnClose);
-    // Added before the logs, so that it runs after they are closed.
+    // Added before the logs, so that it runs after they are closed. A disk that has stalled
+    // meanwhile would block it.
     runtime.add(
         () -> {
-          if (stopsCleanly && !runtime.killed().isDone()) {
+          if (stopsCleanly && !runtime.killed().isDone() && !runtime.isWritingLogs()) {
             lifecycle().recordStop();
           }
         });
