@@ -315,6 +315,10 @@ class StreamBridgeTest {
     channel.basicPublish("", "view", null, new byte[3000]);
     assertFalse(channel.waitForConfirms());
 
+    Map<String, Object> negative = Map.of("x-kafka-offsets", Map.of("0", -1));
+    String reason = refusal(() -> consume(channel, "view", negative));
+    assertTrue(reason.contains("PRECONDITION_FAILED - invalid arg 'x-kafka-offsets'"), reason);
+
     long id = requireNonNull(broker().definitions().queue("/", "view")).id();
     channel.queueDelete("view");
     await("the link to go", () -> broker().definitions().topicLink(id) == null);
