@@ -56,7 +56,10 @@ public final class ResponseQueue {
    */
   private static final int MIN_COUNTED_BYTES = 1024;
 
-  /** More than one, so that a client with one such request in flight never pauses. */
+  /**
+   * The number of unsent bulk responses at which reading pauses; see {@link #limitUnsent}. A
+   * consumer has one fetch in flight, and so never pauses.
+   */
   static final int MAX_UNSENT_BULK = 2;
 
   /**
@@ -127,8 +130,8 @@ public final class ResponseQueue {
   }
 
   /**
-   * Pauses reading while {@link #MAX_UNSENT_BULK} such responses are unsent. It is for those that
-   * hold no memory, such as file regions, and so leave the channel writable.
+   * Pauses reading while {@link #MAX_UNSENT_BULK} bulk responses are unsent. These are large but
+   * hold no memory, like file regions, and so leave the channel writable.
    */
   public void limitUnsent(Predicate<Object> bulk) {
     isBulk = bulk;

@@ -488,8 +488,8 @@ final class FetchRequestLogReader {
       return FetchHandler.errorResponse(outcome.error(), outcome.sessionId());
     }
     // This response brings the client fully up to date on the partitions in caughtUp. Mark them
-    // as idle, so that later fetches skip them until they change.
-    // A partition that failed has not been sent its offsets, and stays active.
+    // as idle, so that later fetches skip them until they change. Those that returned an error
+    // stay active.
     caughtUp.removeIf(entry -> !entry.isUpToDate());
     park(caughtUp);
     return new Fetch.Response(
