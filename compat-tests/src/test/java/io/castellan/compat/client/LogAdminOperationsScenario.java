@@ -60,7 +60,7 @@ public final class LogAdminOperationsScenario {
         scenario.retention();
       }
       // Move the replica between log directories as the last step, because an Apache Kafka broker
-      // occasionally loses the log or the directory after such a move.
+      // occasionally loses the log after such a move.
       scenario.move(args[1], args[2]);
     }
   }
@@ -213,6 +213,9 @@ public final class LogAdminOperationsScenario {
 
   private void move(String a, String b) throws Exception {
     String topic = "files-none";
+    // The future log must not roll. Apache Kafka 3.4 flushes a rolled segment in the background,
+    // and takes the directory offline if the move has renamed the log meanwhile.
+    set(topic, "segment.bytes", "1048576");
     String from = directoryOf(topic);
     String to = from.equals(a) ? b : a;
     print("move to none: " + moveTo(topic, 0, "/none"));

@@ -75,8 +75,7 @@ class LogSegmentFilesParityTest {
 
   /**
    * Runs the test's log operations on Apache Kafka, and starts over if the broker misbehaves. An
-   * Apache broker occasionally never finishes moving a log to another directory, or fails to close
-   * a directory's logs at shutdown.
+   * Apache broker occasionally never finishes moving a log to another directory.
    */
   private static Outcome runOnApacheKafka(ApacheCliToolRunner client, Path directory)
       throws IOException, JMException {
@@ -88,10 +87,10 @@ class LogSegmentFilesParityTest {
                 SingleBrokerClusterProcesses::apache,
                 Files.createDirectory(directory),
                 beanValues -> {});
-        if (attempt == ATTEMPTS
-            || (wasCleanlyShutDown(directory, "a") && wasCleanlyShutDown(directory, "b"))) {
-          return outcome;
-        }
+        assertTrue(
+            wasCleanlyShutDown(directory, "a") && wasCleanlyShutDown(directory, "b"),
+            "Apache Kafka did not close the logs of both directories");
+        return outcome;
       } catch (AssertionError e) {
         if (attempt == ATTEMPTS || !String.valueOf(e.getMessage()).contains("the move did not")) {
           throw e;
