@@ -7,7 +7,7 @@ import java.util.ArrayList;
  *
  * <p>When one partition completes a multi-partition fetch, the fetch is not removed from the queues
  * of its other partitions, because that would cost one task per partition. Instead, a queue purges
- * completed fetches whenever it has doubled in size since the last purge.
+ * completed fetches whenever it has doubled in size since the last purge, and periodically.
  */
 final class DelayedFetchQueue {
   private static final int MIN_PURGE_THRESHOLD = 16;
@@ -65,7 +65,8 @@ final class DelayedFetchQueue {
     return entries.size();
   }
 
-  private void purgeCompleted() {
+  /** Drops the completed fetches, and the triggers of fetch sessions that have closed. */
+  void purgeCompleted() {
     entries.removeIf(entry -> entry.fetch.isDone());
     purgeThreshold = Math.max(MIN_PURGE_THRESHOLD, 2 * entries.size());
   }

@@ -36,7 +36,7 @@ public final class LogMaintenanceScheduler {
    * @param highWatermarkCheckpointMs {@code replica.high.watermark.checkpoint.interval.ms}
    * @param offsetCheckpointMs the interval of the recovery point and log start offset checkpoints
    * @param producerExpirationCheckMs the interval of the check for idle producers
-   * @param isrCheckMs the interval of the check for lagging followers
+   * @param isrCheckMs the interval of the checks for lagging followers and completed fetches
    */
   public record Config(
       long initialDelayMs,
@@ -118,6 +118,7 @@ public final class LogMaintenanceScheduler {
           schedulePeriodic(
               config.initialDelayMs(), config.retentionCheckMs(), this::applyRetention);
           schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::shrinkIsrs);
+          schedulePeriodic(config.isrCheckMs(), config.isrCheckMs(), this::purgeDelayedFetches);
           schedulePeriodic(config.flushCheckMs(), config.flushCheckMs(), this::flushDue);
           schedulePeriodic(
               config.producerExpirationCheckMs(),
@@ -313,6 +314,19 @@ public final class LogMaintenanceScheduler {
   private void shrinkIsrs() {
     for (StorageLane owner : responsiveLanes()) {
       owner.lane().execute(() -> owner.all().forEach(entry -> entry.partition().maybeShrinkIsr()));
+    }
+  }
+
+  /** An idle partition would otherwise keep closed fetch sessions on the heap indefinitely. */
+  private void purgeDelayedFetches() {
+    for (StorageLane owner : responsiveLanes()) {
+      owner
+          .lane()
+          .execute(
+              () ->
+                  owner
+                      .all()
+                      .forEach(entry -> entry.partition().delayedFetches().purgeCompleted()));
     }
   }
 

@@ -39,7 +39,7 @@ public final class FetchSessionCache {
   /** The minimum age or idle time after which a fetch session may be evicted from the cache. */
   static final long MIN_EVICTION_AGE_MS = 120_000;
 
-  /** Limit on the total partitions in all sessions. Each costs about 250 bytes of heap. */
+  /** Limit on the total partitions in all sessions. Each costs about 400 bytes of heap. */
   static final int MAX_PARTITIONS =
       (int) Math.min(1 << 20, Runtime.getRuntime().maxMemory() / 2048);
 
