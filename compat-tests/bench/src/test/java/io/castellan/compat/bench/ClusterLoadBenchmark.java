@@ -1,17 +1,21 @@
 package io.castellan.compat.bench;
 
+import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.common.TopicPartition;
 
 /** Runs {@link SteadyLoad} on three combined KRaft nodes, with three replicas of each partition. */
 final class ClusterLoadBenchmark {
@@ -66,6 +70,16 @@ final class ClusterLoadBenchmark {
           .toCompletionStage()
           .toCompletableFuture()
           .join();
+      // If Apache Kafka refuses a producer's first batch because it does not lead yet, it may take
+      // the second. It then rejects every retry of the first as out of order.
+      Map<TopicPartition, OffsetSpec> ends = new LinkedHashMap<>();
+      for (int partition = 0; partition < partitions; partition++) {
+        ends.put(new TopicPartition(topic, partition), OffsetSpec.latest());
+      }
+      Await.until(
+          "the leaders of " + topic,
+          Duration.ofMinutes(1),
+          () -> admin.listOffsets(ends).all().get().size() == partitions);
     }
     SteadyLoad load = new SteadyLoad(cluster.bootstrap(), topic);
     load.run(RATE, RATE);

@@ -42,6 +42,8 @@ final class SteadyLoad implements AutoCloseable {
               "earliest");
       consumers.add(new Thread(() -> consume(config), "consumer-" + i));
     }
+    // A benchmark that has failed must exit.
+    consumers.forEach(consumer -> consumer.setDaemon(true));
     consumers.forEach(Thread::start);
     Map<String, Object> config = Map.of("bootstrap.servers", bootstrap, "linger.ms", 5);
     for (int i = 0; i < PRODUCERS; i++) {
