@@ -45,6 +45,11 @@
     </dependency>
     <dependency>
       <groupId>io.castellan</groupId>
+      <artifactId>castellan-operator</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>io.castellan</groupId>
       <artifactId>castellan-console</artifactId>
       <version>${project.version}</version>
     </dependency>

@@ -20,6 +20,7 @@
     <module>kafka</module>
     <module>amqp</module>
     <module>schemas</module>
+    <module>operator</module>
     <module>console</module>
   </modules>
 

@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.QueueMessages
 @import io.castellan.server.console.common.AmqpName
 @import io.castellan.server.console.messages.KeyValueDisplayFormat

@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.AmqpOverview
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page

@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.amqp.AdminRoutes
 @import io.castellan.server.console.amqp.ShovelPageRoutes
 @import io.castellan.server.console.web.TemplateContext

@@ -1,5 +1,5 @@
 <%-- Offers a preferred leader election if it would change a leader. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.web.TemplateContext
 @param TemplateContext page
 @param int partitions

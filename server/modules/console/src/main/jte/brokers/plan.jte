@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.ReassignmentPlan
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
@@ -17,7 +17,7 @@
   @if(model.moves().total() == 0)
     <section class="card empty">
       <h2>Nothing to move</h2>
-      <p>${resizes ? "Every partition that has a leader already has this many replicas." : input.drain().isEmpty() ? "Replicas and preferred leaders are as even as the racks and replication factors allow." : "No replica that can be moved is on the selected brokers."}</p>
+      <p>${resizes ? "Every partition that has a leader already has this many replicas." : input.drain().isEmpty() ? "The brokers are as even as racks, disks and partition sizes allow." : "No replica that can be moved is on the selected brokers."}</p>
     </section>
   @else
     <dl class="stats">
@@ -25,6 +25,8 @@
       @template.components.stat(label = "Replicas to copy", value = number(model.replicasToCopy()))
       @template.components.stat(label = "Data to copy", value = bytes(model.bytesToCopy()))
     </dl>
+  @endif
+  @if(model.moves().total() > 0 || (model.batchable() && (model.resumes() || !input.drain().isEmpty())))
     @if(!page.isReadOnly())
       <section class="card padded">
         @template.components.actionForm(page = page, action = "/brokers/reassignments", cssClass = "form inline", content = @`
@@ -37,6 +39,9 @@
           @if(copies)
             <label>Throttle for each broker, in MiB/s <input name="throttleMibPerSecond" type="number" min="0.001" step="any" value="50" placeholder="No throttle"></label>
           @endif
+          @if(model.batchable())
+            <label class="checkbox"><input type="checkbox" name="batched" value="true" checked> In batches, and remove the throttle afterwards</label>
+          @endif
           <button class="primary">Execute this plan</button>
         `)
         @if(copies)<p class="muted">The throttle must exceed the rate at which producers write to these partitions, or the new replicas never catch up.</p>@endif
@@ -46,14 +51,16 @@
   <section class="card">
     <div class="table-scroll" tabindex="0">
       <table>
-        <thead><tr><th scope="col">Broker</th><th scope="col">Rack</th><th scope="col" class="numeric">Replicas, now → planned</th><th scope="col" class="numeric">Preferred leaders, now → planned</th></tr></thead>
+        <thead><tr><th scope="col">Broker</th><th scope="col">Rack</th><th scope="col">Disk, now → planned</th><th scope="col">Writes per second</th><th scope="col">Replicas</th><th scope="col">Preferred leaders</th></tr></thead>
         <tbody>
         @for(var broker : model.brokers())
           <tr>
             <th scope="row"><a href="${page.link(UrlBuilder.path("brokers", broker.id()))}">Broker ${broker.id()}</a></th>
             <td>${broker.rack() == null ? "–" : broker.rack()}</td>
-            <td class="numeric">${number(broker.replicasBefore())} → <strong>${number(broker.replicasAfter())}</strong></td>
-            <td class="numeric">${number(broker.preferredLeadersBefore())} → <strong>${number(broker.preferredLeadersAfter())}</strong></td>
+            @template.brokers.loadChange(before = broker.bytesBefore(), after = broker.bytesAfter(), max = model.max(b -> Math.max(b.bytesBefore(), b.bytesAfter())), format = value -> bytes(value))
+            @template.brokers.loadChange(before = broker.bytesPerSecondBefore(), after = broker.bytesPerSecondAfter(), max = model.max(b -> Math.max(b.bytesPerSecondBefore(), b.bytesPerSecondAfter())), format = value -> bytes(value))
+            @template.brokers.loadChange(before = broker.replicasBefore(), after = broker.replicasAfter(), max = model.max(b -> Math.max(b.replicasBefore(), b.replicasAfter())), format = value -> number(value))
+            @template.brokers.loadChange(before = broker.preferredLeadersBefore(), after = broker.preferredLeadersAfter(), max = model.max(b -> Math.max(b.preferredLeadersBefore(), b.preferredLeadersAfter())), format = value -> number(value))
           </tr>
         @endfor
         </tbody>
@@ -81,5 +88,5 @@
       @template.components.pager(page = page, list = model.moves())
     </section>
   @endif
-  <p class="muted">${resizes ? "The plan only adds or removes replicas. It keeps the leaders, and as many racks as it can." : "The plan covers the topics that you may describe. It balances the number of replicas, not their size."} The first replica of a partition is its preferred leader.</p>
+  <p class="muted">${resizes ? "The plan only adds or removes replicas. It keeps the leaders, and as many racks as it can." : "The plan covers the topics that you may describe."} The first replica of a partition is its preferred leader.</p>
 `)

@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.List
 @import io.castellan.server.console.health.QuorumHealth
 @param String role

@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.brokers.ReassignmentProgress
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.web.TemplateContext
@@ -7,8 +7,29 @@
 !{var throttle = model.throttle();}
 !{boolean moving = model.partitions().total() > 0;}
 @template.brokers.clusterPage(page = page, title = "Reassignment", content = @`
-  @template.components.live(page = page, seconds = moving ? 2 : 5, content = @`
+  @template.components.live(page = page, seconds = moving || model.unfinished() != null ? 2 : 5, content = @`
     @template.components.warnings(model.warnings())
+    @if(model.unfinished() != null)
+      <section class="card padded">
+        <h2>The ${model.unfinished().purpose()}</h2>
+        @if(model.unfinished().runsHere())
+          <p role="status">${model.runStatus()}</p>
+        @else
+          <p>It runs elsewhere, or was interrupted.</p>
+          <form class="form inline" action="${page.link("/brokers/reassignments/plan")}">
+            @for(int id : model.unfinished().drain())<input type="hidden" name="drain" value="${id}">@endfor
+            <button>Propose a plan to continue here</button>
+          </form>
+        @endif
+        @if(!moving)
+          @template.components.actionForm(page = page, action = "/brokers/reassignments", method = "DELETE", cssClass = "form inline", content = @`
+            <button class="danger">Cancel reassignment</button>
+          `)
+        @endif
+      </section>
+    @elseif(model.runStatus() != null)
+      <p role="status">Last run: ${model.runStatus()}</p>
+    @endif
     @if(moving)
       <section class="card">
         <div class="toolbar">
@@ -35,6 +56,8 @@
         </div>
         @template.components.pager(page = page, list = model.partitions())
       </section>
+    @elseif(model.unfinished() != null)
+      <p class="muted">No batch is in progress.</p>
     @elseif(throttle.exists())
       <div class="alert warning" role="status"><strong>A throttle is still set, although no reassignment is in progress.</strong> It slows down replicas that have to catch up, for example after a restart.</div>
     @else
@@ -72,7 +95,7 @@
   <div class="columns wide">
     <section class="card padded">
       <h2>Balance the cluster</h2>
-      <p>Spreads replicas and preferred leaders evenly over brokers and racks, for example after you add a broker.</p>
+      <p>Spreads data, traffic, replicas and preferred leaders evenly over brokers and racks, for example after you add a broker.</p>
       <div class="actions"><a class="button" href="${page.link("/brokers/reassignments/plan")}">Propose a plan to balance</a></div>
     </section>
     <form class="card padded" action="${page.link("/brokers/reassignments/plan")}">

@@ -1,5 +1,5 @@
 <%-- The members of a group and their assignments. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.common.ListPage
 @import io.castellan.server.console.groups.GroupMember
 @import io.castellan.server.console.web.TemplateContext

@@ -1,5 +1,5 @@
 <%-- A group's offset and lag in each partition. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.groups.GroupDetails
 @import io.castellan.server.console.groups.GroupDetails.SortKey

@@ -1,5 +1,5 @@
 <%-- The search form and the table of a list of groups. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.Locale
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.groups.GroupListPage

@@ -1,5 +1,5 @@
 <%-- The whole key or value of a record. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @import io.castellan.server.console.messages.RecordFieldDisplayText
 @import io.castellan.server.console.web.TemplateContext

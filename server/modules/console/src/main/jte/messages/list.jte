@@ -1,5 +1,5 @@
 <%-- messages.js continues a search or a live tail by requesting this page again and taking its rows. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.common.UrlBuilder
 @import io.castellan.server.console.messages.MessageBrowserPage
 @import io.castellan.server.console.messages.MessageBrowserQuery

@@ -1,5 +1,5 @@
 <%-- The first bytes of a key, a value or a header value, in a table cell. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.messages.RecordFieldDisplayText
 @import io.castellan.server.console.messages.KeyValueDisplayFormat
 @param RecordFieldDisplayText data

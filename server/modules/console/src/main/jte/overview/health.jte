@@ -1,5 +1,5 @@
 <%-- The headline, followed by the problems. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.List
 @import io.castellan.server.console.health.ClusterProblem
 @import io.castellan.server.console.overview.ClusterOverview

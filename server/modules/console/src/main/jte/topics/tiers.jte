@@ -1,5 +1,5 @@
 <%-- Both tiers of the partitions of a tiered topic. --%>
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import io.castellan.server.console.topics.TopicDetails
 @import java.util.List
 @param List<TopicDetails.PartitionDetails> partitions

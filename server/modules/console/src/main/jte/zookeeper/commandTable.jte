@@ -2,7 +2,7 @@
 @import gg.jte.Content
 @import io.castellan.server.console.common.ListPage
 @import io.castellan.server.console.web.TemplateContext
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @param TemplateContext page
 @param String noun
 @param String command

@@ -1,4 +1,4 @@
-@import static io.castellan.server.console.common.NumberAndTimeFormatter.*
+@import static io.castellan.server.text.NumberAndTimeFormatter.*
 @import java.util.Locale
 @import io.castellan.server.console.client.EnsembleMember.Role
 @import io.castellan.server.console.client.EnsembleStatus

@@ -2,6 +2,7 @@ package io.castellan.server;
 
 import io.castellan.server.amqpnode.AmqpNode;
 import io.castellan.server.amqpnode.KafkaExposure;
+import io.castellan.server.balance.AutoBalancer;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.SchemaRegistryConfig;
 import io.castellan.server.config.ZooCfg;
@@ -16,6 +17,7 @@ import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.logging.Audience;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.server.service.BalanceService;
 import io.castellan.server.service.BrokerService;
 import io.castellan.server.service.ConsoleService;
 import io.castellan.server.service.ControllerService;
@@ -130,6 +132,12 @@ public final class Node implements AutoCloseable {
         registry == null || brokerService == null
             ? null
             : add(new RegistryService(registry, brokerService)).api();
+    BrokerConfig broker = config.broker();
+    if (broker != null
+        && brokerService != null
+        && broker.settings().getBoolean(AutoBalancer.ENABLE)) {
+      add(new BalanceService(broker.settings(), brokerService));
+    }
     console =
         new ConsoleService(
             config,

@@ -1,5 +1,6 @@
 package io.castellan.server.main;
 
+import io.castellan.server.balance.BalanceTool;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.OriginTrackedProperties;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
@@ -17,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The main class of {@code castellan lag}, {@code migrate} and {@code remote-orphans}, and {@code
- * kafka-storage.sh}. The first argument selects the tool, and the process exits with the tool's
- * exit code.
+ * The main class of {@code castellan lag}, {@code rebalance}, {@code drain}, {@code migrate} and
+ * {@code remote-orphans}, and {@code kafka-storage.sh}. The first argument selects the tool, and
+ * the process exits with the tool's exit code.
  */
 public final class KafkaTools {
   private static final int EXIT_USAGE = 2;
@@ -36,6 +37,8 @@ public final class KafkaTools {
     int exitCode = EXIT_USAGE;
     if (tool.equals("lag")) {
       exitCode = ConsumerLagTool.run(toolArgs, out, err);
+    } else if (tool.equals("rebalance") || tool.equals("drain")) {
+      exitCode = BalanceTool.run(tool, toolArgs, out, err);
     } else if (tool.equals("storage")) {
       exitCode = StorageTool.run(toolArgs, out, err);
     } else if (tool.equals("migrate")) {
@@ -46,7 +49,9 @@ public final class KafkaTools {
       exitCode = printBrokerConfig(out, err);
     } else {
       err.println(
-          "Unknown tool: " + tool + ". The tools are lag, migrate, remote-orphans and storage");
+          "Unknown tool: "
+              + tool
+              + ". The tools are lag, rebalance, drain, migrate, remote-orphans and storage");
     }
     out.flush();
     err.flush();

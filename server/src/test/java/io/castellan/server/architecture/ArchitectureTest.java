@@ -167,6 +167,7 @@ class ArchitectureTest {
         forbid("the console is only a client", "server.console", "server.kafka"),
         forbid("the console is only a client", "server.console", "server.zk"),
         forbid("the console is only a client", "server.console", "server.amqp"),
+        forbid("the balancer is only a client", "server.balance", "server.kafka"),
         forbid("the registry is only a client of the broker", "server.schemas", "server.kafka"),
         new Rule(
             "a schema format's libraries load only with a schema of that format",
@@ -311,6 +312,7 @@ class ArchitectureTest {
             "server.zk.txn",
             "server.zk.zab",
             "server.amqp.catalog.core",
+            "server.balance.core",
             "server.kafka.replication.core",
             "server.kafka.controller.core",
             "server.kafka.raft.core",

@@ -4,6 +4,7 @@ import static io.castellan.server.console.WebConsoleTestClient.await;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -227,6 +228,70 @@ class BrokerRoutesTest {
     console.api("DELETE", REASSIGNMENTS, Map.of()).expect(200);
     await(() -> replicas("large", 0).equals(List.of(1)));
     awaitNoThrottle("large");
+  }
+
+  @Test
+  void batchedRunMovesWhatWasShownAndRemovesItsThrottle() throws Exception {
+    create("sized", Map.of(0, List.of(1), 1, List.of(1), 2, List.of(1)));
+    write("sized", 0, 0, 1, 2);
+    JsonNode plan = console.api(REASSIGNMENTS + "/plan");
+    assertEquals(plan.at("/brokers/0/bytesAfter"), plan.at("/brokers/1/bytesAfter"));
+    console.get(REASSIGNMENTS + "/plan").expectText("<rect y=\"6\" width=\"50\"");
+    write("sized", 1, 1, 1);
+    assertNotEquals(plan.get("planId"), console.api(REASSIGNMENTS + "/plan").get("planId"));
+
+    console
+        .api(
+            "POST",
+            REASSIGNMENTS,
+            Map.of("planId", plan.get("planId"), "throttleMibPerSecond", 9, "batched", true))
+        .expect(200);
+
+    await(() -> console.get(REASSIGNMENTS).body().contains("The rebalance is complete."));
+    for (int i = 0; i < 3; i++) {
+      boolean moved = plan.at("/moves/items").findValuesAsText("partition").contains("" + i);
+      assertEquals(List.of(moved ? 2 : 1), replicas("sized", i));
+    }
+    awaitNoThrottle("sized");
+  }
+
+  @Test
+  void batchedDrainShowsItsProgressAndCanBeCancelled() throws Exception {
+    create("slow", Map.of(0, List.of(1)));
+    write("slow", new int[20]);
+    JsonNode planId = console.api(REASSIGNMENTS + "/plan?drain=1").get("planId");
+    console
+        .api(
+            "POST",
+            REASSIGNMENTS,
+            Map.of(
+                "planId",
+                planId,
+                "drain",
+                List.of(1),
+                "throttleMibPerSecond",
+                0.001,
+                "batched",
+                true))
+        .expect(200);
+    await(() -> console.get(REASSIGNMENTS).body().contains("Moved 0 of 1 partition"));
+    console.get(REASSIGNMENTS + "/plan").expect(409).expectText("The drain of broker 1 is running");
+
+    console.api("DELETE", REASSIGNMENTS, Map.of()).expect(200);
+
+    await(() -> console.api(REASSIGNMENTS).get("runStatus").asText().contains("has stopped"));
+    await(() -> replicas("slow", 0).equals(List.of(1)));
+    awaitNoThrottle("slow");
+  }
+
+  private static void write(String topic, int... partitions) throws Exception {
+    try (var producer =
+        new KafkaProducer<>(
+            node.clientConfig(), new ByteArraySerializer(), new ByteArraySerializer())) {
+      for (int partition : partitions) {
+        producer.send(new ProducerRecord<>(topic, partition, null, new byte[500_000])).get();
+      }
+    }
   }
 
   @Test

@@ -224,6 +224,11 @@ public final class MemoryCluster implements AutoCloseable {
     }
 
     @Override
+    public boolean isBalancing() {
+      return false;
+    }
+
+    @Override
     public boolean hasKafkaPort() {
       return true;
     }

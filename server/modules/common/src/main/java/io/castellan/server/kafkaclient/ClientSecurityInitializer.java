@@ -3,9 +3,11 @@ package io.castellan.server.kafkaclient;
 import io.castellan.kafka.protocol.net.KafkaFrameDecoder;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.tls.TlsContext;
 import io.netty.channel.Channel;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,18 @@ public final class ClientSecurityInitializer implements ChannelSecurityInitializ
     this.login = login;
     this.maxSessionMs = maxSessionMs;
     this.codecs = codecs;
+  }
+
+  /**
+   * Returns the security of a tool's client properties.
+   *
+   * @throws IOException if a file cannot be read or a Kerberos login fails
+   */
+  public static ClientSecurityInitializer of(KafkaClientSecurityConfig security, Codecs codecs)
+      throws IOException {
+    SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
+    return new ClientSecurityInitializer(
+        security.tls() == null ? null : TlsContext.open(security.tls()), login, 0, codecs);
   }
 
   @Override

@@ -5,7 +5,8 @@
  * event loop. A component that needs its own request order uses its own client. It negotiates the
  * version of each {@code KafkaCall}; only callers that are bound to the inter-broker protocol
  * version choose their own. {@link io.castellan.server.kafkaclient.TopicCalls} has the calls that
- * read and write topics.
+ * read and write topics, and {@link io.castellan.server.kafkaclient.ClusterClient} finds the
+ * brokers.
  *
  * <p>The client never retries. A request without a response may still have been executed, and only
  * the caller knows whether repeating it is safe.

@@ -68,6 +68,7 @@ final class LogSanitizer extends TurboFilter implements LoggerContextListener {
           "org.apache.zookeeper.audit.",
           SERVER + "Castellan",
           SERVER + "Node",
+          SERVER + "balance.",
           SERVER + "config.",
           SERVER + "derived.",
           SERVER + "lifecycle.",

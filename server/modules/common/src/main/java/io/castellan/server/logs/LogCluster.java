@@ -21,6 +21,9 @@ public interface LogCluster {
   /** Other names with the prefix are ordinary topics, which a user may have created earlier. */
   Set<String> PRIVATE_TOPICS = Set.of("__amqp_definitions", "__amqp_classic", "__amqp_quorum");
 
+  /** A broker gives up its replicas of the private topics only while this many others have some. */
+  int MIN_PRIVATE_HOSTS = 3;
+
   /** The largest batch of a {@link RecordLog}: a message of 512 MiB and what surrounds it. */
   int MAX_BATCH_BYTES = 520 << 20;
 
@@ -53,7 +56,8 @@ public interface LogCluster {
    * A broker's registration.
    *
    * @param rack empty if it has none, or is down in ZooKeeper mode
-   * @param cordoned whether it refuses new replicas (KIP-1066)
+   * @param cordoned whether it refuses new replicas (KIP-1066), or {@code castellan drain} has
+   *     emptied it
    */
   record Registration(BrokerStatus status, String rack, boolean cordoned) {}
 
@@ -70,6 +74,9 @@ public interface LogCluster {
   Set<Integer> liveBrokers();
 
   Registration registration(int brokerId);
+
+  /** Returns whether {@code castellan drain} or another balancing run is unfinished. */
+  boolean isBalancing();
 
   /** Returns false under {@code rabbitmq-server}, whose broker no Kafka client can reach. */
   boolean hasKafkaPort();

@@ -3,6 +3,7 @@ package io.castellan.server.console;
 import io.castellan.server.console.access.AccessRoutes;
 import io.castellan.server.console.alerts.AlertMonitor;
 import io.castellan.server.console.amqp.AmqpRoutes;
+import io.castellan.server.console.brokers.BackgroundRun;
 import io.castellan.server.console.brokers.BrokerRoutes;
 import io.castellan.server.console.client.ClusterConnectionConfig;
 import io.castellan.server.console.client.KafkaHostAclChecker;
@@ -89,6 +90,7 @@ final class ConsoleApplication implements AutoCloseable {
 
   private List<Consumer<RouteTable>> kafkaSections() {
     RegistryAccess registry = new RegistryAccess(cluster);
+    BackgroundRun balancing = resources.add(new BackgroundRun());
     TopicGuard guard = new TopicGuard(cluster);
     return List.of(
         routes -> OverviewRoutes.addTo(routes, cluster, history, alerts),
@@ -97,7 +99,7 @@ final class ConsoleApplication implements AutoCloseable {
         routes -> MessageRoutes.addTo(routes, registry, guard),
         routes -> SchemaRoutes.addTo(routes, registry),
         routes -> GroupRoutes.addTo(routes, cluster, history::consumeRates),
-        routes -> BrokerRoutes.addTo(routes, cluster),
+        routes -> BrokerRoutes.addTo(routes, balancing),
         routes -> ZooKeeperRoutes.addTo(routes, cluster),
         routes -> AccessRoutes.addTo(routes, cluster));
   }

@@ -39,8 +39,11 @@ final class DrainWatcher {
     ownTopics = topics.getOrDefault(cluster.brokerId(), Set.of());
     used = Set.copyOf(topics.keySet());
     drained &= ownTopics.isEmpty();
-    // A broker that is new, or whose last topic was deleted, is not being retired.
+    // A broker that is new, or whose last topic was deleted, is not being retired. And
+    // castellan drain moves the streams itself, with a throttle, and then marks the broker.
     if (ownTopics.isEmpty()
+        && !cluster.isBalancing()
+        && !cluster.registration(cluster.brokerId()).cordoned()
         && topics.values().stream().anyMatch(others -> !Collections.disjoint(before, others))) {
       drained = true;
       log.info(

@@ -1,5 +1,6 @@
 package io.castellan.server.config.dynamic;
 
+import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
@@ -183,6 +184,11 @@ public record ConfigDescription(
 
   /** Describes a config key that is set but that the broker does not know. */
   private static ConfigDescription describeUnlisted(String name, List<Synonym> synonyms) {
+    if (name.startsWith(BalanceKeys.PREFIX)) {
+      // Older releases of kafka-configs.sh refuse to alter a config that has a redacted value.
+      return new ConfigDescription(
+          name, null, synonyms.get(0).value(), source(synonyms), false, false, synonyms, "");
+    }
     ConfigKey rate = ReplicationThrottleConfigKeys.find(name);
     return rate == null
         ? unknown(name, synonyms)

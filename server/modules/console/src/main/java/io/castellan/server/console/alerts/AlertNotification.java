@@ -1,7 +1,7 @@
 package io.castellan.server.console.alerts;
 
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.health.ClusterProblem;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.time.Instant;
 import java.util.List;
 import java.util.Locale;

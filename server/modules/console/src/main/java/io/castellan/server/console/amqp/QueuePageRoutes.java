@@ -1,7 +1,7 @@
 package io.castellan.server.console.amqp;
 
 import static io.castellan.server.console.client.ManagementClient.path;
-import static io.castellan.server.console.common.NumberAndTimeFormatter.count;
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.TextNode;

@@ -1,6 +1,7 @@
 package io.castellan.server.console.brokers;
 
-import io.castellan.server.console.client.ClusterConnectionConfig;
+import static io.castellan.server.console.brokers.BalanceCalls.translated;
+
 import io.castellan.server.console.client.ConfigResource;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.FileDownloadResponse;
@@ -19,7 +20,7 @@ public final class BrokerRoutes {
   public record BrokerId(int id) {}
 
   /** Registers the HTTP routes of the web console's broker and reassignment pages. */
-  public static void addTo(RouteTable routes, ClusterConnectionConfig cluster) {
+  public static void addTo(RouteTable routes, BackgroundRun run) {
     routes
         .query("/brokers", "List brokers", NoParameters.class, BrokerList.class, BrokerList::fetch)
         .page("brokers/list.jte");
@@ -37,22 +38,22 @@ public final class BrokerRoutes {
             "/brokers/leader-elections",
             "Elect the preferred leaders",
             NoParameters.class,
-            ReassignmentAdminActions::electPreferredLeaders)
+            translated(ReassignmentAdminActions::electPreferredLeaders))
         .thenShow(input -> "/brokers");
     // The first matching route wins, so the fixed paths must precede /brokers/{id}.
-    addReassignments(routes);
+    addReassignments(routes, new ShownPlans(), run);
     addDefaultConfigs(routes);
     addSingleBroker(routes);
   }
 
-  private static void addReassignments(RouteTable routes) {
+  private static void addReassignments(RouteTable routes, ShownPlans shown, BackgroundRun run) {
     routes
         .query(
             REASSIGNMENTS,
             "List the reassignments in progress and the replication throttle",
             ReassignmentProgress.ProgressPage.class,
             ReassignmentProgress.class,
-            ReassignmentProgress::fetch)
+            translated((session, input) -> ReassignmentProgress.fetch(session, input, run)))
         .page("brokers/reassignments.jte");
     routes
         .query(
@@ -60,7 +61,7 @@ public final class BrokerRoutes {
             "Propose a reassignment that balances the cluster, drains brokers or changes a topic's replication factor",
             ReassignmentPlan.PlanGoal.class,
             ReassignmentPlan.class,
-            ReassignmentPlan::fetch)
+            translated((session, input) -> ReassignmentPlan.fetch(session, input, shown)))
         .page("brokers/plan.jte");
     routes
         .action(
@@ -68,7 +69,8 @@ public final class BrokerRoutes {
             REASSIGNMENTS,
             "Execute a proposed reassignment",
             ReassignmentAdminActions.PlanExecution.class,
-            ReassignmentAdminActions::execute)
+            translated(
+                (session, input) -> ReassignmentAdminActions.execute(session, input, shown, run)))
         .describedAs(
             input -> {
               String purpose = input.goal().purpose();
@@ -90,7 +92,7 @@ public final class BrokerRoutes {
             REASSIGNMENTS,
             "Cancel all reassignments",
             NoParameters.class,
-            ReassignmentAdminActions::cancel)
+            translated(ReassignmentAdminActions::cancel))
         .confirm(
             input ->
                 "Partitions that are still moving return to their old replicas, and the throttle is"
@@ -102,7 +104,7 @@ public final class BrokerRoutes {
             REASSIGNMENTS + "/throttle",
             "Throttle the reassignments in progress",
             ReassignmentAdminActions.ThrottleRate.class,
-            ReassignmentAdminActions::setThrottle)
+            translated(ReassignmentAdminActions::setThrottle))
         .describedAs(
             input -> "Throttle reassignments to " + input.throttleMibPerSecond() + " MiB/s")
         .thenShow(input -> REASSIGNMENTS);
@@ -112,7 +114,7 @@ public final class BrokerRoutes {
             REASSIGNMENTS + "/throttle",
             "Remove the replication throttle",
             NoParameters.class,
-            ReassignmentAdminActions::removeThrottle)
+            translated(ReassignmentAdminActions::removeThrottle))
         .confirm(
             input ->
                 "The throttle is removed from all running brokers and all topics, whichever tool"

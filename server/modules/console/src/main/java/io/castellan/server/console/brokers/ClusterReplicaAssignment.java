@@ -1,9 +1,10 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -61,10 +62,22 @@ record ClusterReplicaAssignment(
     }
   }
 
-  Map<PartitionId, List<Integer>> replicas() {
-    Map<PartitionId, List<Integer>> replicas = new HashMap<>();
-    partitions.forEach((id, partition) -> replicas.put(id, partition.replicaNodes()));
-    return replicas;
+  /** Returns a planner's input that needs no permission on the cluster. */
+  ClusterLoad withoutSizes() {
+    ClusterLoad load = new ClusterLoad(new TreeMap<>(), new TreeMap<>());
+    liveBrokers.forEach(
+        (id, broker) ->
+            load.brokers()
+                .put(
+                    id, new ClusterLoad.Broker(id, broker.rack(), true, 0, ClusterLoad.UNLIMITED)));
+    partitions.forEach(
+        (id, p) ->
+            load.partitions()
+                .put(
+                    id,
+                    new ClusterLoad.Partition(
+                        p.replicaNodes(), p.leaderId(), p.isrNodes(), 0, 0, p.leaderId() < 0)));
+    return load;
   }
 
   /** Returns the partitions whose preferred leader is in sync but is not the leader. */

@@ -6,6 +6,7 @@ import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.BulkConfigRequests;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;

@@ -1,29 +1,24 @@
 package io.castellan.server.console.brokers;
 
-import static io.castellan.server.console.client.KafkaClusterClient.ADMIN_TIMEOUT_MS;
-
-import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignablePartition;
-import io.castellan.kafka.protocol.message.AlterPartitionReassignments.Request.ReassignableTopic;
-import io.castellan.kafka.protocol.message.ElectLeaders;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.balance.BalancePlan;
+import io.castellan.server.balance.BalanceState;
+import io.castellan.server.balance.MoveThrottle;
+import io.castellan.server.balance.ReassignmentCalls;
+import io.castellan.server.balance.RunCanceller;
+import io.castellan.server.balance.core.Move;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.NoParameters;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /** Starts, throttles and cancels reassignments, and elects preferred leaders. */
@@ -42,8 +37,14 @@ final class ReassignmentAdminActions {
       @OpenApiDescription("As in the request for the plan") @Nullable String topic,
       @OpenApiDescription("As in the request for the plan") @Nullable Integer replicationFactor,
       @OpenApiDescription("The rate for each broker; null for no throttle")
-          @Nullable Double throttleMibPerSecond) {
+          @Nullable Double throttleMibPerSecond,
+      @OpenApiDescription(
+              "Whether the console starts the moves in batches, and then removes its throttle")
+          boolean batched) {
     PlanExecution {
+      if (batched && topic != null) {
+        throw ConsoleException.badRequest("batched is only for plans that balance or drain.");
+      }
       if (throttleMibPerSecond != null) {
         checkThrottle(throttleMibPerSecond);
       }
@@ -70,28 +71,37 @@ final class ReassignmentAdminActions {
     return Math.round(mib * BYTES_PER_MIB);
   }
 
-  static String execute(UserSession session, PlanExecution input) {
+  static String execute(
+      UserSession session, PlanExecution input, ShownPlans shown, BackgroundRun run) {
     // Check the permission first. Otherwise a user with only AlterConfigs could set the throttle,
     // fail to start the reassignment, and leave the throttle set.
     if (!session.clusterPermissions().alter()) {
       throw ConsoleException.forbidden("A reassignment needs Alter permission on the cluster.");
     }
     KafkaClusterClient kafka = session.kafka();
-    ClusterReplicaAssignment cluster = ReassignmentPlan.fetchStableAssignment(kafka);
-    List<Move> moves = ReassignmentPlan.propose(kafka, cluster, input.goal());
-    if (!ReassignmentPlan.idOf(moves).equals(input.planId())) {
+    BalanceState state = BalanceCalls.state(kafka);
+    BalancePlan plan =
+        shown.recall(
+            input.planId(),
+            input.goal().purpose(),
+            ReassignmentPlan.propose(kafka, state, input.goal()));
+    Double throttle = input.throttleMibPerSecond();
+    if (input.batched()) {
+      run.start(kafka.cluster(), plan, throttle == null ? MoveThrottle.NONE : toBytes(throttle));
+      return "Started the " + plan.goal() + ".";
+    } else if (state.unfinished() != null) {
       throw ConsoleException.conflict(
-          "The assignment or the brokers have changed since this plan was proposed. Nothing was"
-              + " moved. Request the plan again and review it.");
+          "The " + state.unfinished() + " is unfinished. Continue it in batches, or cancel it.");
     }
+    List<Move> moves = plan.moves();
     if (moves.isEmpty()) {
       return "The plan has no moves.";
     }
-    if (input.throttleMibPerSecond() != null) {
+    if (throttle != null) {
       ReassignmentThrottle.apply(
-          kafka, moves, cluster.liveBrokers().keySet(), toBytes(input.throttleMibPerSecond()));
+          kafka, moves, plan.cluster().brokers().keySet(), toBytes(throttle));
     }
-    alter(kafka, moves, false);
+    check(ReassignmentCalls.start(kafka.cluster(), moves), moves.size());
     return "Started the reassignment of "
         + NumberAndTimeFormatter.count(moves.size(), "partition")
         + ".";
@@ -99,8 +109,13 @@ final class ReassignmentAdminActions {
 
   static String cancel(UserSession session, NoParameters input) {
     KafkaClusterClient kafka = session.kafka();
+    if (BalanceCalls.state(kafka).unfinished() != null) {
+      List<String> notices = new ArrayList<>();
+      RunCanceller.cancel(kafka.cluster(), notices::add);
+      return String.join(" ", notices);
+    }
     List<Move> moves = fetchOngoing(kafka);
-    alter(kafka, moves, true);
+    check(ReassignmentCalls.cancel(kafka.cluster(), moves), moves.size());
     String cancelled =
         "Cancelled the reassignment of "
             + NumberAndTimeFormatter.count(moves.size(), "partition")
@@ -116,51 +131,31 @@ final class ReassignmentAdminActions {
   static String setThrottle(UserSession session, ThrottleRate input) {
     KafkaClusterClient kafka = session.kafka();
     long rate = toBytes(input.throttleMibPerSecond());
-    Set<Integer> live =
-        ClusterReplicaAssignment.of(kafka.metadata(List.of())).liveBrokers().keySet();
-    ReassignmentThrottle.apply(kafka, fetchOngoing(kafka), live, rate);
+    if (BalanceCalls.state(kafka).unfinished() == null) {
+      ReassignmentThrottle.apply(
+          kafka, fetchOngoing(kafka), Set.copyOf(kafka.cluster().liveBrokers()), rate);
+    } else if (!new MoveThrottle(kafka.cluster()).setRate(rate).isEmpty()) {
+      throw ConsoleException.conflict(
+          "Some brokers keep a throttle that another tool has set. Remove that first.");
+    }
     return "Set the throttle to " + NumberAndTimeFormatter.bytes(rate) + "/s.";
   }
 
   static String removeThrottle(UserSession session, NoParameters input) {
+    if (BalanceCalls.state(session.kafka()).unfinished() != null) {
+      new MoveThrottle(session.kafka().cluster())
+          .setRate(MoveThrottle.NONE); // Or the run restores it.
+    }
     ReassignmentThrottle.remove(session.kafka());
     return "Removed the replication throttle.";
   }
 
   private static List<Move> fetchOngoing(KafkaClusterClient kafka) {
-    List<Move> moves = ReassignmentProgress.fetchMoves(kafka);
+    List<Move> moves = ReassignmentCalls.ongoing(kafka.cluster());
     if (moves.isEmpty()) {
       throw ConsoleException.conflict("No reassignment is in progress.");
     }
     return moves;
-  }
-
-  private static void alter(KafkaClusterClient kafka, List<Move> moves, boolean cancel) {
-    Map<String, List<ReassignablePartition>> byTopic = new TreeMap<>();
-    for (Move move : moves) {
-      byTopic
-          .computeIfAbsent(move.partition().topic(), topic -> new ArrayList<>())
-          .add(new ReassignablePartition(move.partition().partition(), cancel ? null : move.to()));
-    }
-    List<ReassignableTopic> topics = new ArrayList<>();
-    byTopic.forEach((topic, partitions) -> topics.add(new ReassignableTopic(topic, partitions)));
-    AlterPartitionReassignments.Response response =
-        kafka.sendToController(
-            KafkaCall.of(
-                new AlterPartitionReassignments.Request(ADMIN_TIMEOUT_MS, true, topics),
-                AlterPartitionReassignments.Response.class));
-    String attempt = (cancel ? "cancel" : "start") + " the reassignment";
-    KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), attempt);
-    PartitionFailures failures =
-        new PartitionFailures(attempt, ErrorCode.NO_REASSIGNMENT_IN_PROGRESS);
-    for (AlterPartitionReassignments.Response.ReassignableTopicResponse topic :
-        response.responses()) {
-      topic
-          .partitions()
-          .forEach(
-              p -> failures.add(topic.name(), p.partitionIndex(), p.errorCode(), p.errorMessage()));
-    }
-    failures.throwIfAny(moves.size());
   }
 
   static String electPreferredLeaders(UserSession session, NoParameters input) {
@@ -169,29 +164,7 @@ final class ReassignmentAdminActions {
     if (partitions.isEmpty()) {
       return "Every preferred leader that is in sync already leads its partition.";
     }
-    List<ElectLeaders.Request.TopicPartitions> topics = new ArrayList<>();
-    partitions.stream()
-        .collect(
-            Collectors.groupingBy(
-                PartitionId::topic,
-                Collectors.mapping(PartitionId::partition, Collectors.toList())))
-        .forEach((topic, ids) -> topics.add(new ElectLeaders.Request.TopicPartitions(topic, ids)));
-    byte preferred = 0;
-    ElectLeaders.Response response =
-        kafka.sendToController(
-            KafkaCall.of(
-                new ElectLeaders.Request(preferred, topics, ADMIN_TIMEOUT_MS),
-                ElectLeaders.Response.class));
-    KafkaErrorTranslator.check(response.errorCode(), null, "elect preferred leaders");
-    PartitionFailures failures =
-        new PartitionFailures("elect the preferred leader", ErrorCode.ELECTION_NOT_NEEDED);
-    for (ElectLeaders.Response.ReplicaElectionResult topic : response.replicaElectionResults()) {
-      topic
-          .partitionResult()
-          .forEach(
-              p -> failures.add(topic.topic(), p.partitionId(), p.errorCode(), p.errorMessage()));
-    }
-    failures.throwIfAny(partitions.size());
+    check(ReassignmentCalls.electPreferred(kafka.cluster(), partitions), partitions.size());
     MetadataPropagationWaiter.await(
         () -> ClusterReplicaAssignment.fetch(kafka).electablePartitions().isEmpty());
     return "Elected the preferred leader of "
@@ -199,34 +172,14 @@ final class ReassignmentAdminActions {
         + ".";
   }
 
-  /** Collects the per-partition errors of a response, which can succeed in part. */
-  private static final class PartitionFailures {
-    private final String attempt;
-    private final ErrorCode alreadyDone;
-    private final List<String> messages = new ArrayList<>();
-
-    PartitionFailures(String attempt, ErrorCode alreadyDone) {
-      this.attempt = attempt;
-      this.alreadyDone = alreadyDone;
-    }
-
-    void add(String topic, int partition, short errorCode, @Nullable String message) {
-      if (errorCode != ErrorCode.NONE.code() && errorCode != alreadyDone.code()) {
-        messages.add(
-            KafkaErrorTranslator.describe(
-                errorCode, message, attempt + " of " + topic + "-" + partition));
-      }
-    }
-
-    void throwIfAny(int partitions) {
-      if (!messages.isEmpty()) {
-        throw ConsoleException.conflict(
-            "%s The request failed for %d of %s."
-                .formatted(
-                    messages.get(0),
-                    messages.size(),
-                    NumberAndTimeFormatter.count(partitions, "partition")));
-      }
+  private static void check(Map<PartitionId, ClusterException> failures, int partitions) {
+    if (!failures.isEmpty()) {
+      throw ConsoleException.conflict(
+          "%s The request failed for %d of %s."
+              .formatted(
+                  failures.values().iterator().next().getMessage(),
+                  failures.size(),
+                  NumberAndTimeFormatter.count(partitions, "partition")));
     }
   }
 }

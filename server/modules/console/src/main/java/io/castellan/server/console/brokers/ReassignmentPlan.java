@@ -1,43 +1,47 @@
 package io.castellan.server.console.brokers;
 
-import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.balance.BalanceGoal;
+import io.castellan.server.balance.BalancePlan;
+import io.castellan.server.balance.BalanceState;
+import io.castellan.server.balance.LoadSnapshot;
+import io.castellan.server.balance.ReassignmentCalls;
+import io.castellan.server.balance.TrafficProbe;
+import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.Move;
+import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.LogDirUsage;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.ListPage;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.HexFormat;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Set;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A proposed partition reassignment, with one result page of the partitions that it would move.
  *
- * @param warnings messages about cluster data that could not be fetched
+ * @param warnings what the plan does not achieve
  */
 public record ReassignmentPlan(
     @OpenApiDescription("Identifies these moves; pass it to execute them") String planId,
     int replicasToCopy,
-    @OpenApiDescription("Null if the size of a partition is unknown") @Nullable Long bytesToCopy,
+    long bytesToCopy,
     @OpenApiDescription(
             "Partitions that the plan leaves out because they have no leader to copy from")
         int leaderlessPartitions,
     List<BrokerChange> brokers,
     ListPage<PlannedMove> moves,
-    List<String> warnings) {
+    List<String> warnings,
+    @OpenApiDescription("Whether it can be executed with batched=true") boolean batchable,
+    @OpenApiDescription("Whether it continues an unfinished run, which needs batched=true")
+        boolean resumes) {
+  /** The user sees a warning before a drain weakens the spread over racks. */
+  private static final PlanLimits LIMITS = new PlanLimits(PlanLimits.DEFAULT.maxDiskUse(), false);
 
   /**
    * The parameters of a request for a reassignment plan: the brokers to drain or the topic to
@@ -74,7 +78,12 @@ public record ReassignmentPlan(
       int replicasBefore,
       int replicasAfter,
       int preferredLeadersBefore,
-      int preferredLeadersAfter) {}
+      int preferredLeadersAfter,
+      long bytesBefore,
+      long bytesAfter,
+      @OpenApiDescription("An estimate of what is written to its replicas")
+          long bytesPerSecondBefore,
+      long bytesPerSecondAfter) {}
 
   /**
    * The planned reassignment of one partition. The first broker in each replica list is the
@@ -86,132 +95,90 @@ public record ReassignmentPlan(
       List<Integer> from,
       List<Integer> to,
       @OpenApiDescription("Empty if replicas are only reordered or removed") List<Integer> adding,
-      @Nullable Long bytesToCopy) {}
+      long bytesToCopy) {}
 
-  static ReassignmentPlan fetch(UserSession session, PlanGoal input) {
-    KafkaClusterClient kafka = session.kafka();
-    ClusterReplicaAssignment cluster = fetchStableAssignment(kafka);
-    List<Move> moves = propose(kafka, cluster, input);
-    Set<String> warnings = new LinkedHashSet<>();
-    Map<PartitionId, Long> sizes =
-        LogDirUsage.fetch(kafka, cluster.liveBrokers().keySet(), null, warnings::add)
-            .partitionSizes();
-    List<PlannedMove> planned =
-        moves.stream().map(move -> describe(move, sizes.get(move.partition()))).toList();
-    List<Long> knownBytes =
-        planned.stream().map(PlannedMove::bytesToCopy).filter(Objects::nonNull).toList();
+  /** Returns the end of a chart's scale. */
+  public long max(ToLongFunction<BrokerChange> load) {
+    return brokers.stream().mapToLong(load).max().orElse(0);
+  }
+
+  static ReassignmentPlan fetch(UserSession session, PlanGoal input, ShownPlans shown) {
+    BalanceState state = BalanceCalls.state(session.kafka());
+    BalancePlan plan = propose(session.kafka(), state, input);
+    ClusterLoad cluster = plan.cluster();
+    List<PlannedMove> planned = plan.moves().stream().map(move -> describe(move, cluster)).toList();
     return new ReassignmentPlan(
-        idOf(moves),
+        shown.add(plan, input.purpose()),
         planned.stream().mapToInt(move -> move.adding().size()).sum(),
-        knownBytes.size() < planned.size() ? null : knownBytes.stream().reduce(0L, Long::sum),
+        cluster.bytesToCopy(plan.moves()),
         (int)
             cluster.partitions().entrySet().stream()
                 .filter(p -> input.topic() == null || p.getKey().topic().equals(input.topic()))
-                .filter(p -> p.getValue().leaderId() < 0)
+                .filter(p -> p.getValue().leader() < 0)
                 .count(),
-        brokerChanges(cluster, moves),
+        brokerChanges(cluster, plan.moves()),
         ListPage.of(planned, input.page(), input.pageSize()),
-        List.copyOf(warnings));
+        Stream.concat(Stream.ofNullable(plan.obstacle()), plan.warnings().stream()).toList(),
+        input.topic() == null && plan.obstacle() == null && state != BalanceState.UNKNOWN,
+        state.unfinished() != null);
   }
 
-  /**
-   * Fetches the replica assignment. Fails while a reassignment is in progress, because the metadata
-   * then lists both the old and the new replicas.
-   */
-  static ClusterReplicaAssignment fetchStableAssignment(KafkaClusterClient kafka) {
-    if (!ReassignmentProgress.fetchMoves(kafka).isEmpty()) {
-      throw ConsoleException.conflict(
-          "A reassignment is in progress. Wait until it completes, or cancel it.");
-    }
-    return ClusterReplicaAssignment.fetch(kafka);
-  }
-
-  static List<Move> propose(
-      KafkaClusterClient kafka, ClusterReplicaAssignment cluster, PlanGoal goal) {
+  static BalancePlan propose(KafkaClusterClient kafka, BalanceState state, PlanGoal goal) {
     if (goal.topic() != null && goal.replicationFactor() != null) {
-      return ReplicationPlan.propose(kafka, cluster, goal.topic(), goal.replicationFactor());
-    }
-    Set<Integer> drained = Set.copyOf(goal.drain());
-    drained.forEach(cluster::requireKnown);
-    List<ReassignmentPlanner.Broker> targets = new ArrayList<>();
-    for (int id : cluster.brokerIds()) {
-      Metadata.Response.Broker broker = cluster.liveBrokers().get(id);
-      if (drained.contains(id)) {
-        continue;
-      }
-      if (broker == null) {
+      if (state.unfinished() != null || !ReassignmentCalls.ongoing(kafka.cluster()).isEmpty()) {
         throw ConsoleException.conflict(
-            "Broker %d is down, so a reassignment that keeps its replicas could not complete."
-                    .formatted(id)
-                + " Start it, or select it to be drained.");
+            "A reassignment is in progress. Wait until it completes, or cancel it.");
       }
-      targets.add(new ReassignmentPlanner.Broker(id, broker.rack()));
+      ClusterLoad cluster =
+          TrafficProbe.measure(kafka.cluster(), new LoadSnapshot(kafka.cluster()).load());
+      List<Move> moves =
+          ReplicationPlan.propose(
+              kafka, cluster.closing(state.drained()), goal.topic(), goal.replicationFactor());
+      return new BalancePlan(
+          BalanceGoal.REBALANCE, LIMITS, cluster, moves, List.of(), List.of(), null);
     }
-    Map<PartitionId, List<Integer>> assignment = cluster.replicas();
-    cluster
-        .partitions()
-        .forEach(
-            (id, partition) -> {
-              if (partition.leaderId() < 0) {
-                assignment.remove(id);
-              }
-            });
-    return drained.isEmpty()
-        ? ReassignmentPlanner.balance(targets, assignment)
-        : ReassignmentPlanner.drain(targets, assignment);
+    if (!goal.drain().isEmpty() && state.unfinished() == null) {
+      goal.drain().forEach(ClusterReplicaAssignment.fetch(kafka)::requireKnown);
+    }
+    return BalancePlan.propose(
+        kafka.cluster(),
+        state,
+        goal.drain().isEmpty() ? BalanceGoal.REBALANCE : BalanceGoal.drain(goal.drain()),
+        LIMITS);
   }
 
-  /**
-   * Returns the id of a reassignment plan: a hash of the current and target replicas of every
-   * partition that the plan moves.
-   */
-  static String idOf(List<Move> moves) {
-    try {
-      MessageDigest digest = MessageDigest.getInstance("SHA-256");
-      moves.forEach(move -> digest.update(move.toString().getBytes(StandardCharsets.UTF_8)));
-      return HexFormat.of().formatHex(digest.digest(), 0, 16);
-    } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException(e);
-    }
-  }
-
-  private static PlannedMove describe(Move move, @Nullable Long sizeBytes) {
-    List<Integer> adding = move.adding();
-    Long bytes = adding.isEmpty() ? Long.valueOf(0) : sizeBytes;
+  private static PlannedMove describe(Move move, ClusterLoad cluster) {
     return new PlannedMove(
         move.partition().topic(),
         move.partition().partition(),
         move.from(),
         move.to(),
-        adding,
-        bytes == null ? null : bytes * adding.size());
+        move.adding(),
+        cluster.bytesToCopy(List.of(move)));
   }
 
-  private static List<BrokerChange> brokerChanges(
-      ClusterReplicaAssignment cluster, List<Move> moves) {
-    Map<PartitionId, List<Integer>> before = cluster.replicas();
-    Map<PartitionId, List<Integer>> after = new HashMap<>(before);
-    moves.forEach(move -> after.put(move.partition(), move.to()));
-    Map<Integer, Integer> replicasBefore =
-        ClusterReplicaAssignment.countByBroker(before.values(), r -> r);
-    Map<Integer, Integer> replicasAfter =
-        ClusterReplicaAssignment.countByBroker(after.values(), r -> r);
-    Map<Integer, Integer> leadersBefore =
-        ClusterReplicaAssignment.countByBroker(before.values(), r -> r.subList(0, 1));
-    Map<Integer, Integer> leadersAfter =
-        ClusterReplicaAssignment.countByBroker(after.values(), r -> r.subList(0, 1));
+  private static List<BrokerChange> brokerChanges(ClusterLoad cluster, List<Move> moves) {
+    Map<Integer, ClusterLoad.Share> planned = cluster.after(moves).shares();
     List<BrokerChange> changes = new ArrayList<>();
-    for (int id : cluster.brokerIds()) {
-      Metadata.Response.Broker broker = cluster.liveBrokers().get(id);
-      changes.add(
-          new BrokerChange(
-              id,
-              broker == null ? null : broker.rack(),
-              replicasBefore.getOrDefault(id, 0),
-              replicasAfter.getOrDefault(id, 0),
-              leadersBefore.getOrDefault(id, 0),
-              leadersAfter.getOrDefault(id, 0)));
-    }
+    cluster
+        .shares()
+        .forEach(
+            (id, before) -> {
+              ClusterLoad.Broker broker = cluster.brokers().get(id);
+              ClusterLoad.Share after = planned.getOrDefault(id, ClusterLoad.Share.NONE);
+              changes.add(
+                  new BrokerChange(
+                      id,
+                      broker == null ? null : broker.rack(),
+                      before.replicas(),
+                      after.replicas(),
+                      before.leaders(),
+                      after.leaders(),
+                      before.bytes(),
+                      after.bytes(),
+                      before.bytesPerSecond(),
+                      after.bytesPerSecond()));
+            });
     return changes;
   }
 }

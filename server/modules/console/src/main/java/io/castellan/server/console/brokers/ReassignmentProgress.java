@@ -1,19 +1,15 @@
 package io.castellan.server.console.brokers;
 
-import static io.castellan.server.console.client.KafkaClusterClient.ADMIN_TIMEOUT_MS;
-
-import io.castellan.kafka.protocol.message.ListPartitionReassignments;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.balance.BalanceGoal;
+import io.castellan.server.balance.ReassignmentCalls;
+import io.castellan.server.balance.core.Move;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.LogDirUsage;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ListPage;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
-import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -34,7 +30,14 @@ public record ReassignmentProgress(
     @OpenApiDescription("The live brokers and those that have replicas") List<Integer> brokers,
     @OpenApiDescription("Partitions whose preferred leader is in sync but is not the leader")
         int electablePartitions,
-    List<String> warnings) {
+    List<String> warnings,
+    @OpenApiDescription("The batched run that is in progress or was interrupted")
+        @Nullable UnfinishedRun unfinished,
+    @OpenApiDescription("The progress or the outcome of this console's last batched run")
+        @Nullable String runStatus) {
+
+  /** A batched run, whichever console or command started it. */
+  public record UnfinishedRun(String purpose, List<Integer> drain, boolean runsHere) {}
 
   /** The pagination parameters for listing the partitions that are being reassigned. */
   public record ProgressPage(@Nullable Integer page, @Nullable Integer pageSize) {}
@@ -51,9 +54,10 @@ public record ReassignmentProgress(
       long copiedBytes,
       long totalBytes) {}
 
-  static ReassignmentProgress fetch(UserSession session, ProgressPage input) {
+  static ReassignmentProgress fetch(UserSession session, ProgressPage input, BackgroundRun run) {
     KafkaClusterClient kafka = session.kafka();
-    List<Move> moves = fetchMoves(kafka);
+    List<Move> moves = ReassignmentCalls.ongoing(kafka.cluster());
+    BalanceGoal goal = BalanceCalls.state(kafka).unfinished();
     ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(kafka);
     Set<String> warnings = new LinkedHashSet<>();
     Set<Integer> brokers = moves.isEmpty() ? Set.of() : cluster.liveBrokers().keySet();
@@ -84,33 +88,13 @@ public record ReassignmentProgress(
         ReassignmentThrottle.fetch(kafka, cluster, warnings::add),
         List.copyOf(cluster.brokerIds()),
         cluster.electablePartitions().size(),
-        List.copyOf(warnings));
-  }
-
-  /** Returns the reassignments in progress, sorted by partition. */
-  static List<Move> fetchMoves(KafkaClusterClient kafka) {
-    ListPartitionReassignments.Response response =
-        kafka.sendToController(
-            KafkaCall.of(
-                new ListPartitionReassignments.Request(ADMIN_TIMEOUT_MS, null),
-                ListPartitionReassignments.Response.class));
-    KafkaErrorTranslator.check(response.errorCode(), response.errorMessage(), "list reassignments");
-    List<Move> moves = new ArrayList<>();
-    for (ListPartitionReassignments.Response.OngoingTopicReassignment topic : response.topics()) {
-      for (ListPartitionReassignments.Response.OngoingPartitionReassignment partition :
-          topic.partitions()) {
-        moves.add(
-            new Move(
-                new PartitionId(topic.name(), partition.partitionIndex()),
-                without(partition.replicas(), partition.addingReplicas()),
-                without(partition.replicas(), partition.removingReplicas())));
-      }
-    }
-    moves.sort(Comparator.comparing(Move::partition));
-    return moves;
-  }
-
-  private static List<Integer> without(List<Integer> replicas, List<Integer> excluded) {
-    return replicas.stream().filter(replica -> !excluded.contains(replica)).toList();
+        List.copyOf(warnings),
+        goal == null
+            ? null
+            : new UnfinishedRun(
+                goal.toString(),
+                goal.kind() == BalanceGoal.Kind.DRAIN ? List.copyOf(goal.brokers()) : List.of(),
+                run.isRunning()),
+        run.status());
   }
 }

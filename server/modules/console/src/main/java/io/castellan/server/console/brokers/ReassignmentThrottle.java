@@ -1,16 +1,21 @@
 package io.castellan.server.console.brokers;
 
+import static io.castellan.server.balance.MoveThrottle.RATE_KEYS;
+import static io.castellan.server.balance.MoveThrottle.REPLICA_KEYS;
+
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.balance.core.Move;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.MetadataPropagationWaiter;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,10 +35,7 @@ import org.jspecify.annotations.Nullable;
 public record ReassignmentThrottle(
     List<BrokerRate> brokers,
     @OpenApiDescription("The topics that list throttled replicas") List<String> topics) {
-  private static final List<String> RATE_KEYS =
-      List.of("leader.replication.throttled.rate", "follower.replication.throttled.rate");
-  private static final List<String> REPLICA_KEYS =
-      List.of("leader.replication.throttled.replicas", "follower.replication.throttled.replicas");
+
   private static final List<String> UNSET = List.of("", "");
   private static final byte DYNAMIC_BROKER_SOURCE = 2;
   private static final int TOPICS_PER_REQUEST = 1_000;
@@ -86,7 +88,7 @@ public record ReassignmentThrottle(
               DescribeConfigs.Response.Result result = response.results().get(0);
               if (result.errorCode() != ErrorCode.NONE.code()) {
                 onFailure.accept(
-                    KafkaErrorTranslator.describe(
+                    ClusterException.describe(
                         result.errorCode(), result.errorMessage(), "read replication throttles"));
               }
               List<DescribeConfigs.Response.ResourceResult> set =

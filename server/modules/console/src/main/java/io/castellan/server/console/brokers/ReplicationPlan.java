@@ -1,19 +1,18 @@
 package io.castellan.server.console.brokers;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
+import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.Move;
+import io.castellan.server.balance.core.ReassignmentPlanner;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.FileDownloadResponse;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.Collectors;
 
 /** Plans a change of a topic's replication factor. */
@@ -31,19 +30,19 @@ final class ReplicationPlan {
    * @throws ConsoleException if they could not complete, or would leave too few replicas for writes
    */
   static List<Move> propose(
-      KafkaClusterClient kafka, ClusterReplicaAssignment cluster, String topic, int factor) {
+      KafkaClusterClient kafka, ClusterLoad cluster, String topic, int factor) {
     kafka.topic(topic); // Says why a topic is missing.
-    int live = cluster.liveBrokers().size();
+    int live = cluster.brokers().size();
     if (factor < 1 || factor > live) {
       throw ConsoleException.badRequest(
           "The replication factor must be at least 1, and the cluster has "
               + NumberAndTimeFormatter.count(live, "live broker")
               + ".");
     }
-    List<Move> moves = resize(cluster, topic, factor);
+    List<Move> moves = ReassignmentPlanner.resize(cluster, topic, factor);
     for (Move move : moves) {
       for (int id : move.to()) {
-        if (!cluster.liveBrokers().containsKey(id)) {
+        if (!cluster.brokers().containsKey(id)) {
           throw ConsoleException.conflict(
               "Broker "
                   + id
@@ -57,19 +56,6 @@ final class ReplicationPlan {
       checkMinIsr(kafka, topic, factor);
     }
     return moves;
-  }
-
-  private static List<Move> resize(ClusterReplicaAssignment cluster, String topic, int factor) {
-    Map<PartitionId, Metadata.Response.Partition> selected = new HashMap<>(cluster.partitions());
-    selected
-        .entrySet()
-        .removeIf(
-            entry -> !entry.getKey().topic().equals(topic) || entry.getValue().leaderId() < 0);
-    List<ReassignmentPlanner.Broker> live =
-        cluster.liveBrokers().values().stream()
-            .map(broker -> new ReassignmentPlanner.Broker(broker.nodeId(), broker.rack()))
-            .toList();
-    return ReassignmentPlanner.resize(live, cluster.replicas(), selected, factor);
   }
 
   private static void checkMinIsr(KafkaClusterClient kafka, String topic, int factor) {
@@ -99,10 +85,11 @@ final class ReplicationPlan {
   /** Writes a file for {@code kafka-reassign-partitions.sh} that gives a topic three replicas. */
   static FileDownloadResponse download(UserSession session, Selection input) {
     String topic = session.kafka().topic(input.topic()).name();
-    ClusterReplicaAssignment cluster = ClusterReplicaAssignment.fetch(session.kafka());
+    ClusterLoad cluster = ClusterReplicaAssignment.fetch(session.kafka()).withoutSizes();
     // The topic exists, so its name needs no escaping.
     String json =
-        resize(cluster, input.topic(), Math.min(RECOMMENDED_REPLICAS, cluster.liveBrokers().size()))
+        ReassignmentPlanner.resize(
+                cluster, input.topic(), Math.min(RECOMMENDED_REPLICAS, cluster.brokers().size()))
             .stream()
             .filter(move -> !move.adding().isEmpty())
             .map(

@@ -3,7 +3,9 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.message.DescribeShareGroupOffsets;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -57,7 +59,7 @@ public final class CommittedOffsets {
             onGroup.accept(result.groupId(), result.offsets());
           } else if (reportedErrors.add(result.errorCode())) {
             onFailure.accept(
-                KafkaErrorTranslator.describe(
+                ClusterException.describe(
                     result.errorCode(), null, "fetch the offsets of group " + result.groupId()));
           }
         };

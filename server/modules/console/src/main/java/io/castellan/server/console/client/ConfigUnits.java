@@ -1,7 +1,7 @@
 package io.castellan.server.console.client;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.math.BigDecimal;
 import java.util.List;
 import java.util.regex.Matcher;

@@ -6,7 +6,7 @@ import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.console.client.EnsembleMember.Role;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.zk.protocol.message.GetData;
 import java.nio.charset.StandardCharsets;

@@ -13,6 +13,7 @@ import io.castellan.server.config.TlsSettings;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TlsContext;
@@ -75,7 +76,9 @@ public final class KafkaClientFactory {
     NettyTransport secured =
         transport.withSecurity(new ClientSecurityInitializer(context, login, 0, codecs));
     return new KafkaClusterClient(
-        bootstrapServers,
-        address -> new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG));
+        new ClusterClient(
+            bootstrapServers,
+            (address, id) ->
+                new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async()));
   }
 }

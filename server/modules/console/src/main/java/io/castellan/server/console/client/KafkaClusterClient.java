@@ -1,81 +1,53 @@
 package io.castellan.server.console.client;
 
+import static io.castellan.server.console.client.KafkaErrorTranslator.translating;
+
 import io.castellan.kafka.protocol.ApiKey;
-import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ApiVersions;
 import io.castellan.kafka.protocol.message.Metadata;
-import io.castellan.server.config.HostPort;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.ResponseTooLargeException;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
-import io.castellan.server.kafkaclient.BrokerException;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.Collection;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.ExecutionException;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * A blocking client for a Kafka cluster. It authenticates as one principal and opens at most two
- * connections per broker. Thread-safe. Failures are thrown as {@link ConsoleException}.
+ * The {@link ClusterClient} of one principal. Thread-safe. Failures are thrown as {@link
+ * ConsoleException}.
  *
  * <p>Never send a request that makes the broker wait, such as a Fetch with a wait time. All
  * anonymous console users share one client, and a broker handles the requests of a connection in
  * order, so the wait would delay them all.
  */
 public final class KafkaClusterClient implements AutoCloseable {
-  /**
-   * The value of the {@code timeoutMs} field in admin requests. It is shorter than the time that
-   * this client waits for a response.
-   */
-  public static final int ADMIN_TIMEOUT_MS = 10_000;
-
-  /** The first Metadata version that can turn off the auto-creation of topics. */
-  private static final int METADATA_MIN_VERSION = 4;
 
   /** Earlier ApiVersions responses omit the features that can be off (KAFKA-17011). */
   private static final int ALL_FEATURES_VERSION = 4;
 
-  private final Supplier<List<HostPort>> bootstrapServers;
-  private final Function<HostPort, BlockingKafkaClient> newClient;
-  private final Map<ConnectionKey, BlockingKafkaClient> connections = new ConcurrentHashMap<>();
-  private volatile Map<Integer, HostPort> brokers = Map.of();
-  private volatile @Nullable HostPort lastResponder;
-  private volatile boolean closed;
+  private final ClusterClient cluster;
 
-  /**
-   * Requests that read records have their own connection. A large response, a fetch quota or remote
-   * storage would otherwise delay all other requests, and a response above the size limit closes
-   * the connection.
-   */
-  private record ConnectionKey(HostPort address, boolean forRecords) {}
+  KafkaClusterClient(ClusterClient cluster) {
+    this.cluster = cluster;
+  }
 
-  KafkaClusterClient(
-      Supplier<List<HostPort>> bootstrapServers,
-      Function<HostPort, BlockingKafkaClient> newClient) {
-    this.bootstrapServers = bootstrapServers;
-    this.newClient = newClient;
+  /** Returns the client itself, for use within {@link KafkaErrorTranslator#translating}. */
+  public ClusterClient cluster() {
+    return cluster;
   }
 
   /** Returns the live brokers and all topics that the user may describe. */
   public Metadata.Response allMetadata() {
-    return fetchMetadata(null);
+    return translating(cluster::allMetadata);
   }
 
   /** Returns the live brokers and the given topics, each of which may have an error code. */
   public Metadata.Response metadata(Collection<String> topics) {
-    return fetchMetadata(
-        topics.stream().map(name -> new Metadata.Request.Topic(Uuid.ZERO, name)).toList());
+    return translating(() -> cluster.metadata(topics));
   }
 
   /** Returns the metadata of one topic, which must exist and be visible to the user. */
@@ -96,30 +68,6 @@ public final class KafkaClusterClient implements AutoCloseable {
         () -> showsChange.test(metadata(List.of(topic)).topics().get(0)));
   }
 
-  private Metadata.Response fetchMetadata(@Nullable List<Metadata.Request.Topic> topics) {
-    Metadata.Response metadata =
-        sendToAnyBroker(
-            KafkaCall.of(new Metadata.Request(topics, false, false, false), Metadata.Response.class)
-                .since(METADATA_MIN_VERSION));
-    Map<Integer, HostPort> live = new TreeMap<>();
-    metadata.brokers().forEach(b -> live.put(b.nodeId(), new HostPort(b.host(), b.port())));
-    if (!live.equals(brokers)) {
-      brokers = live;
-      closeUnusedConnections();
-    }
-    return metadata;
-  }
-
-  private void closeUnusedConnections() {
-    Set<HostPort> used = candidates();
-    for (ConnectionKey key : List.copyOf(connections.keySet())) {
-      BlockingKafkaClient unused = used.contains(key.address()) ? null : connections.remove(key);
-      if (unused != null) {
-        unused.close();
-      }
-    }
-  }
-
   /** Returns whether any one broker supports the API. It uses ApiVersions, which needs no ACL. */
   public boolean supports(ApiKey api) {
     return apiVersions().apiKeys().stream().anyMatch(range -> range.apiKey() == api.id());
@@ -134,47 +82,11 @@ public final class KafkaClusterClient implements AutoCloseable {
 
   /** Sends a request that any broker can serve, trying one broker after another. */
   public <T> T sendToAnyBroker(KafkaCall<?, T> call) {
-    ConsoleException failure = null;
-    for (HostPort address : candidates()) {
-      try {
-        T result = await(sendAsync(address, call, readsRecords(call)));
-        lastResponder = address;
-        return result;
-      } catch (ConsoleException e) {
-        if (e.status() != 503 || Thread.currentThread().isInterrupted()) {
-          throw e;
-        }
-        failure = failure == null ? e : failure;
-      }
-    }
-    throw failure != null
-        ? failure
-        : ConsoleException.unavailable(
-            "The broker in this process is not running yet. Its log says what it is waiting for.");
+    return translating(() -> cluster.sendToAnyBroker(call));
   }
 
-  private Set<HostPort> candidates() {
-    Set<HostPort> candidates = new LinkedHashSet<>();
-    HostPort last = lastResponder;
-    if (last != null) {
-      candidates.add(last);
-    }
-    candidates.addAll(bootstrapServers.get());
-    candidates.addAll(brokers.values());
-    return candidates;
-  }
-
-  /**
-   * Sends a request to the controller named in the Metadata response. In a KRaft cluster, that is a
-   * broker, which forwards the request to the real controller.
-   */
   public <T> T sendToController(KafkaCall<?, T> call) {
-    int controllerId = metadata(List.of()).controllerId();
-    if (controllerId < 0) {
-      throw ConsoleException.unavailable(
-          "The cluster has no controller at the moment. The overview says why.");
-    }
-    return send(controllerId, call);
+    return translating(() -> cluster.sendToController(call));
   }
 
   /** Sends a request to one broker and waits for the result. */
@@ -200,98 +112,26 @@ public final class KafkaClusterClient implements AutoCloseable {
    */
   <T> Map<Integer, T> sendToEach(
       Map<Integer, ? extends KafkaCall<?, T>> calls, boolean searches, Consumer<String> onFailure) {
-    Map<Integer, CompletableFuture<T>> pending = new TreeMap<>();
-    calls.forEach(
-        (brokerId, call) ->
-            pending.put(brokerId, sendAsync(brokerId, call, searches || readsRecords(call))));
-    Map<Integer, T> results = new TreeMap<>();
-    pending.forEach(
-        (brokerId, result) -> {
-          try {
-            results.put(brokerId, await(result));
-          } catch (ConsoleException e) {
-            onFailure.accept(e.getMessage());
-          }
-        });
-    return results;
+    return translating(
+        () ->
+            cluster.sendToEach(
+                calls,
+                searches,
+                failure -> onFailure.accept(KafkaErrorTranslator.translate(failure).getMessage())));
   }
 
   /** Sends a request to one broker. It blocks only to look up a broker that is not yet known. */
   public <T> CompletableFuture<T> sendAsync(int brokerId, KafkaCall<?, T> call) {
-    return sendAsync(brokerId, call, readsRecords(call));
-  }
-
-  private static boolean readsRecords(KafkaCall<?, ?> call) {
-    return call.api() == ApiKey.FETCH;
-  }
-
-  private <T> CompletableFuture<T> sendAsync(
-      int brokerId, KafkaCall<?, T> call, boolean forRecords) {
-    if (!brokers.containsKey(brokerId)) {
-      metadata(List.of());
-    }
-    HostPort address = brokers.get(brokerId);
-    return address == null
-        ? CompletableFuture.failedFuture(
-            ConsoleException.unavailable("Broker " + brokerId + " is not running."))
-        : sendAsync(address, call, forRecords);
+    return translating(() -> cluster.sendAsync(brokerId, call, false));
   }
 
   /** Waits for the result of {@link #sendAsync}, which the request timeout bounds. */
   public static <T> T await(CompletableFuture<T> result) {
-    try {
-      return result.get();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw ConsoleException.unavailable("The console is shutting down.");
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : new IllegalStateException(e);
-    }
-  }
-
-  private <T> CompletableFuture<T> sendAsync(
-      HostPort address, KafkaCall<?, T> call, boolean forRecords) {
-    BlockingKafkaClient connection =
-        connections.computeIfAbsent(
-            new ConnectionKey(address, forRecords), key -> newClient.apply(address));
-    if (closed) {
-      // This client was closed concurrently, because the user's console session ended.
-      connection.close();
-    }
-    return connection
-        .async()
-        .send(call)
-        .exceptionallyCompose(
-            e ->
-                CompletableFuture.failedFuture(
-                    e.getCause() instanceof BrokerException cause ? explain(cause, address) : e));
-  }
-
-  private static ConsoleException explain(BrokerException failure, HostPort address) {
-    String broker = address.host() + ":" + address.port();
-    String api = failure.api().displayName();
-    return switch (failure.kind()) {
-      case NO_RESPONSE ->
-          ConsoleException.unavailable("No response from the " + failure.getMessage() + ".");
-      case CONNECTION_REFUSED ->
-          ConsoleException.unavailable(
-              "No response from the broker at " + broker + ": connection refused.");
-      case AUTHENTICATION_FAILED ->
-          ConsoleException.unauthenticated("Kafka rejected the credentials.");
-      case INVALID_REQUEST ->
-          ConsoleException.badRequest("Cannot send " + failure.getMessage() + ".");
-      case RESPONSE_TOO_LARGE -> new ResponseTooLargeException(broker, api);
-      case UNSUPPORTED_VERSION ->
-          new ConsoleException(
-              501,
-              "The broker at %s does not support the %s request that this needs."
-                  .formatted(broker, api));
-    };
+    return translating(() -> ClusterClient.await(result));
   }
 
   @Override
   public void close() {
-    closed = true;
-    connections.values().forEach(BlockingKafkaClient::close);
+    cluster.close();
   }
 }

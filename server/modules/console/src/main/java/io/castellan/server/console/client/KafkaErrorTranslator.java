@@ -2,7 +2,9 @@ package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.server.console.common.ConsoleException;
-import java.util.Locale;
+import io.castellan.server.console.common.ResponseTooLargeException;
+import io.castellan.server.kafkaclient.ClusterException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Turns the error codes of Kafka responses into messages and HTTP statuses. */
@@ -18,35 +20,33 @@ public final class KafkaErrorTranslator {
   public static void check(short errorCode, @Nullable String message, String attempt) {
     ErrorCode error = ErrorCode.forCode(errorCode);
     if (error != ErrorCode.NONE) {
-      throw new ConsoleException(status(error), describe(errorCode, message, attempt));
+      throw new ConsoleException(
+          status(error), ClusterException.describe(errorCode, message, attempt));
     }
   }
 
-  /**
-   * Returns the user-facing message for a Kafka error code. Unlike {@link #check}, it does not
-   * throw, so callers can report partial failures.
-   */
-  public static String describe(short errorCode, @Nullable String message, String attempt) {
-    ErrorCode error = ErrorCode.forCode(errorCode);
-    String reason;
-    if (isAuthorizationFailure(error)) {
-      reason = "the cluster's ACLs do not allow it for this user";
-    } else if (message != null && !message.isBlank()) {
-      reason = message.endsWith(".") ? message.substring(0, message.length() - 1) : message;
-    } else if (error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-      reason = "the topic or partition does not exist";
-    } else {
-      reason = error.name().toLowerCase(Locale.ROOT).replace('_', ' ');
+  /** Makes calls to the cluster, and throws their failure as a {@link ConsoleException}. */
+  public static <T> T translating(Supplier<T> calls) {
+    try {
+      return calls.get();
+    } catch (ClusterException e) {
+      throw translate(e);
     }
-    return "Cannot " + attempt + ": " + reason + " (" + error.name() + ").";
   }
 
-  private static boolean isAuthorizationFailure(ErrorCode error) {
-    return error.name().endsWith("_AUTHORIZATION_FAILED");
+  static ConsoleException translate(ClusterException failure) {
+    String message = failure.getMessage();
+    return switch (failure.error()) {
+      case SASL_AUTHENTICATION_FAILED -> ConsoleException.unauthenticated(message);
+      case MESSAGE_TOO_LARGE -> new ResponseTooLargeException(message);
+      case UNSUPPORTED_VERSION -> new ConsoleException(501, message);
+      case NOT_CONTROLLER -> ConsoleException.unavailable(message + " The overview says why.");
+      default -> new ConsoleException(status(failure.error()), message);
+    };
   }
 
   private static int status(ErrorCode error) {
-    if (isAuthorizationFailure(error)) {
+    if (ClusterException.isAuthorizationFailure(error)) {
       return 403;
     }
     return switch (error) {

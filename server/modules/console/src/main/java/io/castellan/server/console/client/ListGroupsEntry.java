@@ -1,6 +1,7 @@
 package io.castellan.server.console.client;
 
 import io.castellan.kafka.protocol.message.ListGroups;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -38,7 +39,7 @@ public record ListGroupsEntry(
             (brokerId, response) -> {
               if (response.errorCode() != 0) {
                 onFailure.accept(
-                    KafkaErrorTranslator.describe(
+                    ClusterException.describe(
                         response.errorCode(), null, "list the groups of broker " + brokerId));
               }
               for (ListGroups.Response.ListedGroup group : response.groups()) {

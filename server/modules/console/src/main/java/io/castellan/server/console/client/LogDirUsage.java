@@ -3,6 +3,7 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;

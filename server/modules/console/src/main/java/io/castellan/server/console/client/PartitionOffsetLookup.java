@@ -3,7 +3,10 @@ package io.castellan.server.console.client;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.Found;
 import io.castellan.server.kafkaclient.TopicCalls.Lookup;
@@ -168,7 +171,7 @@ public final class PartitionOffsetLookup {
         BiConsumer<PartitionId, OffsetAndTimestamp> onResult,
         Consumer<String> onFailure) {
       Map<Integer, KafkaCall<?, List<Found>>> calls = new TreeMap<>();
-      int timeoutMs = KafkaClusterClient.ADMIN_TIMEOUT_MS;
+      int timeoutMs = ClusterClient.ADMIN_TIMEOUT_MS;
       byLeader.forEach(
           (leader, lookups) ->
               calls.put(leader, TopicCalls.listOffsets(lookups, readCommitted, timeoutMs)));
@@ -180,7 +183,7 @@ public final class PartitionOffsetLookup {
                 new OffsetAndTimestamp(found.offset(), found.timestamp()));
           } else if (byTime) {
             onFailure.accept(
-                KafkaErrorTranslator.describe(
+                ClusterException.describe(
                     found.error().code(), null, "search topic " + found.topic() + " by time"));
           }
         }

@@ -1,7 +1,7 @@
 package io.castellan.server.console.client;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.data.Stat;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package io.castellan.server.console.client;
 
 import io.castellan.server.console.client.ZooKeeperSession.Operation;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.server.zkclient.ZkOperationResult;

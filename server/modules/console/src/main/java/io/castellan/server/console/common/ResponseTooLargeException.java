@@ -4,19 +4,8 @@ package io.castellan.server.console.common;
 public final class ResponseTooLargeException extends ConsoleException {
   private static final long serialVersionUID = 1L;
 
-  /**
-   * Creates the exception, with HTTP status 502.
-   *
-   * @param broker the broker's address
-   * @param request the name of the Kafka request
-   */
-  public ResponseTooLargeException(String broker, String request) {
-    super(
-        502,
-        "The "
-            + request
-            + " response of the broker at "
-            + broker
-            + " is too large for the console. Use Kafka's command-line tools.");
+  /** Creates the exception, with HTTP status 502, from a sentence that names the response. */
+  public ResponseTooLargeException(String problem) {
+    super(502, problem + " Use Kafka's command-line tools.");
   }
 }

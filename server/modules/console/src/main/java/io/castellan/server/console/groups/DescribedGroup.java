@@ -1,6 +1,6 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,11 +1,11 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

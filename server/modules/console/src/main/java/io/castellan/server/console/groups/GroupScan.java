@@ -1,7 +1,7 @@
 package io.castellan.server.console.groups;
 
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
 import java.util.ArrayList;
 import java.util.HashMap;

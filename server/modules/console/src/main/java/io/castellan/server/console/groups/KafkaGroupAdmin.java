@@ -12,11 +12,12 @@ import io.castellan.server.console.client.CommittedOffsets;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.ListGroupsEntry;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -94,7 +95,7 @@ final class KafkaGroupAdmin implements GroupAdmin {
         descriptions.put(result.id(), result.description());
       } else if (result.errorCode() != ErrorCode.GROUP_ID_NOT_FOUND.code()) {
         onFailure.accept(
-            KafkaErrorTranslator.describe(result.errorCode(), null, "describe some groups"));
+            ClusterException.describe(result.errorCode(), null, "describe some groups"));
       }
     }
     return descriptions;

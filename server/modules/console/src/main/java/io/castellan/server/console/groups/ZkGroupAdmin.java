@@ -1,10 +1,10 @@
 package io.castellan.server.console.groups;
 
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.ZnodePaths;
 import io.castellan.server.console.client.ZnodeSubtreeDeleter;
 import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.Position;
 import io.castellan.server.zkclient.ZkMultiOperation;
 import io.castellan.zk.protocol.CreateMode;

@@ -1,11 +1,11 @@
 package io.castellan.server.console.health;
 
-import static io.castellan.server.console.common.NumberAndTimeFormatter.bytes;
-import static io.castellan.server.console.common.NumberAndTimeFormatter.count;
 import static io.castellan.server.console.health.ClusterProblemKind.AMQP_ALARM;
 import static io.castellan.server.console.health.ClusterProblemKind.AMQP_NODE_DOWN;
 import static io.castellan.server.console.health.ClusterProblemKind.AMQP_UNREACHABLE;
 import static io.castellan.server.console.health.ClusterProblemKind.QUEUES_UNAVAILABLE;
+import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.console.client.ApiValue;
 import io.castellan.server.console.client.ManagementClient;

@@ -1,11 +1,11 @@
 package io.castellan.server.console.health;
 
-import static io.castellan.server.console.common.NumberAndTimeFormatter.bytes;
-import static io.castellan.server.console.common.NumberAndTimeFormatter.count;
-import static io.castellan.server.console.common.NumberAndTimeFormatter.duration;
-import static io.castellan.server.console.common.NumberAndTimeFormatter.number;
 import static io.castellan.server.console.health.ClusterProblem.Severity.CRITICAL;
 import static io.castellan.server.console.health.ClusterProblem.Severity.WARNING;
+import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
+import static io.castellan.server.text.NumberAndTimeFormatter.duration;
+import static io.castellan.server.text.NumberAndTimeFormatter.number;
 
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.PartitionHealth;

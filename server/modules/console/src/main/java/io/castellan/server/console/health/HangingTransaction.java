@@ -1,6 +1,6 @@
 package io.castellan.server.console.health;
 
-import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.kafkaclient.PartitionId;
 
 /**
  * A transaction that is open in a partition, although no coordinator will end it (KIP-664).

@@ -9,10 +9,11 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.ConfigResource;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.lane.Clock;
 import java.util.ArrayList;
@@ -246,7 +247,7 @@ final class HangingTransactionFinder {
           PartitionId id = new PartitionId(topic.name(), partition.partitionIndex());
           if (partition.errorCode() != 0) {
             onGap.accept(
-                KafkaErrorTranslator.describe(
+                ClusterException.describe(
                     partition.errorCode(), null, "list the producers of " + id));
           }
           for (DescribeProducers.Response.ProducerState producer : partition.activeProducers()) {

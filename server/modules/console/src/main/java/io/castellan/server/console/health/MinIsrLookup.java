@@ -3,11 +3,11 @@ package io.castellan.server.console.health;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.client.PartitionHealth;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -53,7 +53,7 @@ final class MinIsrLookup {
       for (DescribeConfigs.Response.Result result :
           kafka.sendToAnyBroker(KafkaCall.of(request, DescribeConfigs.Response.class)).results()) {
         if (result.errorCode() != 0) {
-          reason = KafkaErrorTranslator.describe(result.errorCode(), null, "describe their config");
+          reason = ClusterException.describe(result.errorCode(), null, "describe their config");
         }
         for (DescribeConfigs.Response.ResourceResult config : result.configs()) {
           if (config.name().equals(KEY) && config.value() != null) {

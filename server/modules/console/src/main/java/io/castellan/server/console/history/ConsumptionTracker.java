@@ -1,7 +1,7 @@
 package io.castellan.server.console.history;
 
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.history.PartitionTrafficEstimator.Rate;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import java.util.Arrays;

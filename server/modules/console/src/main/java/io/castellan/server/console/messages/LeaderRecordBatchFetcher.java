@@ -6,14 +6,15 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.schema.BufferedRecords;
 import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.common.ResponseTooLargeException;
+import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.kafkaclient.TopicCalls.From;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
@@ -238,8 +239,7 @@ final class LeaderRecordBatchFetcher implements RecordBatchFetcher {
     }
     if (header.errorCode() != 0) {
       return new Result(
-          List.of(),
-          KafkaErrorTranslator.describe(header.errorCode(), null, "read topic " + topic));
+          List.of(), ClusterException.describe(header.errorCode(), null, "read topic " + topic));
     }
     if (copy.oversized() != null) {
       budget.addScanned(RecordScanLimiter.MAX_RECORD_BYTES);

@@ -2,7 +2,6 @@ package io.castellan.server.console.messages;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.schemas.SchemaLabels;
@@ -13,6 +12,7 @@ import io.castellan.server.schemas.Framing;
 import io.castellan.server.schemas.InvalidDataException;
 import io.castellan.server.schemas.ParsedSchema;
 import io.castellan.server.schemas.parser.Schemaless;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -5,13 +5,13 @@ import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.RecordHeader;
-import io.castellan.server.console.client.KafkaClusterClient;
 import io.castellan.server.console.client.KafkaErrorTranslator;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.schemas.RegistryAccess;
 import io.castellan.server.console.schemas.RegistryClient;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.console.web.UserSession;
+import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KeyPartitioner;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.castellan.server.schemas.Framing;
@@ -169,7 +169,7 @@ final class RecordProducer {
       throw ConsoleException.unavailable(
           "Partition " + partition + " has no leader. Check the brokers.");
     }
-    var call = TopicCalls.produce(name, partition, batch, KafkaClusterClient.ADMIN_TIMEOUT_MS);
+    var call = TopicCalls.produce(name, partition, batch, ClusterClient.ADMIN_TIMEOUT_MS);
     var result = session.kafka().send(leader, call);
     KafkaErrorTranslator.check(
         result.errorCode(), errorMessage(result), "produce to topic " + name);

@@ -1,10 +1,10 @@
 package io.castellan.server.console.messages;
 
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.client.PartitionOffsetLookup;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.common.OffsetTimestampParser;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;

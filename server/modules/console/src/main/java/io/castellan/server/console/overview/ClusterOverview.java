@@ -1,6 +1,6 @@
 package io.castellan.server.console.overview;
 
-import static io.castellan.server.console.common.NumberAndTimeFormatter.count;
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.server.console.health.ClusterHealthSnapshot;
 import io.castellan.server.console.health.ClusterProblem;

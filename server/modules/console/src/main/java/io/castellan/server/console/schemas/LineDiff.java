@@ -1,6 +1,6 @@
 package io.castellan.server.console.schemas;
 
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -1,6 +1,6 @@
 package io.castellan.server.console.topics;
 
-import static io.castellan.server.console.client.KafkaClusterClient.ADMIN_TIMEOUT_MS;
+import static io.castellan.server.kafkaclient.ClusterClient.ADMIN_TIMEOUT_MS;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreatePartitions;

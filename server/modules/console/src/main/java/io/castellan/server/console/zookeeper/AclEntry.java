@@ -1,7 +1,7 @@
 package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.Permission;
 import io.castellan.zk.protocol.data.Acl;
 import io.castellan.zk.protocol.data.Id;

@@ -1,7 +1,7 @@
 package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.console.client.FourLetterWordClient;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -2,8 +2,8 @@ package io.castellan.server.console.zookeeper;
 
 import io.castellan.server.console.client.ZooKeeperClient;
 import io.castellan.server.console.common.ConsoleException;
-import io.castellan.server.console.common.NumberAndTimeFormatter;
 import io.castellan.server.console.web.OpenApiDescription;
+import io.castellan.server.text.NumberAndTimeFormatter;
 import io.castellan.zk.protocol.data.Stat;
 import io.castellan.zk.protocol.message.GetData;
 import java.util.Base64;

@@ -18,7 +18,7 @@ import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.console.client.KafkaClientFactory;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.PartitionId;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.net.NettyTransport;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;

@@ -3,9 +3,9 @@ package io.castellan.server.console.history;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.console.client.PartitionId;
 import io.castellan.server.console.history.PartitionTrafficEstimator.Rate;
 import io.castellan.server.console.history.TimeSeriesKey.Measure;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lag.LogRange;
 import io.castellan.server.lag.Position;
 import java.io.ByteArrayInputStream;

@@ -31,9 +31,12 @@ public final class KraftPlacement {
       int startIndex,
       int replicaShift)
       throws InvalidAdminRequestException {
+    Set<Integer> avoided = avoided(image, replicationFactor);
     if (!image.isKraft()) {
       return ReplicaPlacement.place(
-          image.brokers().values(),
+          image.brokers().values().stream()
+              .filter(broker -> !avoided.contains(broker.id()))
+              .toList(),
           firstPartition,
           count,
           replicationFactor,
@@ -43,7 +46,7 @@ public final class KraftPlacement {
     List<BrokerImage> active = new ArrayList<>();
     List<BrokerImage> spare = new ArrayList<>();
     for (int id : registered(image)) {
-      if (image.inactiveBrokers().cordoned().contains(id)) {
+      if (image.inactiveBrokers().cordoned().contains(id) || avoided.contains(id)) {
         continue;
       }
       BrokerImage broker =
@@ -131,6 +134,17 @@ public final class KraftPlacement {
       }
     }
     return null;
+  }
+
+  /** Returns the drained brokers, unless the others are too few. */
+  private static Set<Integer> avoided(ClusterImage image, int replicationFactor) {
+    Set<Integer> drained = image.drainedBrokers();
+    Set<Integer> others = registered(image);
+    others.removeAll(drained);
+    others.removeAll(image.inactiveBrokers().cordoned());
+    return others.size() >= replicationFactor && others.stream().anyMatch(id -> isActive(image, id))
+        ? drained
+        : Set.of();
   }
 
   private static Set<Integer> registered(ClusterImage image) {

@@ -5,10 +5,12 @@ import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.auth.Principal;
 import io.castellan.server.auth.SaslClientLogin;
+import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.config.ListenerSecurity;
+import io.castellan.server.config.dynamic.ConfigEntity;
 import io.castellan.server.kafka.admin.ValidatedNewTopic;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.MinIsrResolver;
@@ -132,7 +134,14 @@ public final class BrokerLogCluster implements LogCluster {
     return new Registration(
         live != null ? BrokerStatus.LIVE : absent,
         known == null ? "" : Objects.requireNonNullElse(known.rack(), ""),
-        image.inactiveBrokers().cordoned().contains(brokerId));
+        image.inactiveBrokers().cordoned().contains(brokerId)
+            || image.drainedBrokers().contains(brokerId));
+  }
+
+  @Override
+  public boolean isBalancing() {
+    return metadata.image().config(ConfigEntity.ALL_BROKERS).keySet().stream()
+        .anyMatch(key -> key.startsWith(BalanceKeys.RUN));
   }
 
   @Override

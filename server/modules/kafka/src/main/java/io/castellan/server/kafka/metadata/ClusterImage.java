@@ -4,10 +4,12 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.metadata.MetadataVersion;
+import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.config.dynamic.ConfigEntity;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -159,6 +161,11 @@ public final class ClusterImage {
    */
   public Map<String, String> brokerConfig(String brokerId) {
     return brokerConfigs.getOrDefault(brokerId, Map.of());
+  }
+
+  /** Returns the brokers that {@code castellan drain} has emptied. */
+  public Set<Integer> drainedBrokers() {
+    return BalanceKeys.drained(config(ConfigEntity.ALL_BROKERS).keySet());
   }
 
   /** Returns the configs of all users that have one, by user name. */

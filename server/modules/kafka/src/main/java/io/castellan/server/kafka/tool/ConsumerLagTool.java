@@ -1,7 +1,6 @@
 package io.castellan.server.kafka.tool;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.auth.SaslClientLogin;
 import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
@@ -9,9 +8,7 @@ import io.castellan.server.config.KafkaClientSecurityConfig;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
-import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.List;
@@ -62,10 +59,8 @@ public final class ConsumerLagTool {
     }
     try (NettyTransport transport = NettyTransport.open("broker", 1)) {
       Codecs codecs = Codecs.compiling(Runnable::run, Codecs.HOT_AFTER);
-      SaslClientLogin login = KafkaClientSaslLoginFactory.create(security);
-      TlsContext tls = security.tls() == null ? null : TlsContext.open(security.tls());
       NettyTransport secured =
-          transport.withSecurity(new ClientSecurityInitializer(tls, login, 0, codecs));
+          transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
       var fetcher =
           new ConsumerLagFetcher(
               broker -> new BlockingKafkaClient(secured, codecs, broker, CLIENT_CONFIG), servers);

@@ -3,6 +3,7 @@ package io.castellan.server.amqp.catalog.core;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.amqp.catalog.core.TopicView.Kind;
+import io.castellan.server.logs.LogCluster;
 import io.castellan.server.logs.LogCluster.BrokerStatus;
 import io.castellan.server.logs.LogCluster.Placement;
 import io.castellan.server.logs.LogCluster.Registration;
@@ -16,7 +17,7 @@ import java.util.stream.Stream;
 /** Where replicas belong in one view of the cluster, and each partition's next step there. */
 final class ReplicaLayout {
   /** A node gives up its replicas only while this many others are up. */
-  static final int MIN_HOSTS = 3;
+  static final int MIN_HOSTS = LogCluster.MIN_PRIVATE_HOSTS;
 
   private final Map<Integer, NodeView> nodes;
   private final IntFunction<Registration> brokers;

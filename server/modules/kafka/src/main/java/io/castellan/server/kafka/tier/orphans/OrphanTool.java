@@ -18,10 +18,8 @@ import io.castellan.server.kafka.tier.store.ObjectStore;
 import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.kafkaclient.ClientSecurityInitializer;
-import io.castellan.server.kafkaclient.KafkaClientSaslLoginFactory;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.tls.TlsContext;
 import java.io.IOException;
 import java.io.PrintStream;
 import java.util.ArrayList;
@@ -86,12 +84,7 @@ public final class OrphanTool {
         NettyTransport transport = NettyTransport.open("broker", 1)) {
       Codecs codecs = Codecs.interpreted();
       NettyTransport secured =
-          transport.withSecurity(
-              new ClientSecurityInitializer(
-                  security.tls() == null ? null : TlsContext.open(security.tls()),
-                  KafkaClientSaslLoginFactory.create(security),
-                  0,
-                  codecs));
+          transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
       new OrphanTool(options, new StoreInventory(store, keys), out)
           .compare(
               broker -> new BlockingKafkaClient(secured, codecs, broker, CLIENT_CONFIG),

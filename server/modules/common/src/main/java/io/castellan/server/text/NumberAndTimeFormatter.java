@@ -1,4 +1,4 @@
-package io.castellan.server.console.common;
+package io.castellan.server.text;
 
 import java.time.Instant;
 import java.time.ZoneOffset;
@@ -9,9 +9,7 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Formats numbers, sizes and times for the console's pages. An unknown value is shown as a dash.
- */
+/** Formats numbers, sizes and times for people. An unknown value is shown as a dash. */
 public final class NumberAndTimeFormatter {
   private static final String UNKNOWN = "–";
   private static final List<String> BYTE_UNITS = List.of("KiB", "MiB", "GiB", "TiB", "PiB", "EiB");

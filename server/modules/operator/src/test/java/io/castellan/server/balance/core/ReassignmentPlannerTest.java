@@ -1,15 +1,14 @@
-package io.castellan.server.console.brokers;
+package io.castellan.server.balance.core;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.message.Metadata.Response.Partition;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Broker;
-import io.castellan.server.console.brokers.ReassignmentPlanner.Move;
-import io.castellan.server.console.client.PartitionId;
-import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.balance.core.ClusterLoad.Broker;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
@@ -23,7 +22,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Tests the partition reassignment planner on randomly generated clusters, using fixed seeds. */
+/** Tests the planner on seeded clusters without data, where only counts and racks matter. */
 @Timeout(120)
 class ReassignmentPlannerTest {
   private static final int SEEDS = 200;
@@ -35,7 +34,7 @@ class ReassignmentPlannerTest {
       List<Broker> brokers = brokers(3 + random.nextInt(8), 0);
       Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 3);
 
-      List<Move> moves = ReassignmentPlanner.balance(brokers, before);
+      List<Move> moves = balance(brokers, before);
 
       assertTrue(spread(loads(brokers, apply(before, moves), r -> r)) <= 1, "seed " + seed);
       assertEquals(fewestCopies(loads(brokers, before, r -> r)), copies(moves), "seed " + seed);
@@ -50,7 +49,7 @@ class ReassignmentPlannerTest {
       int factor = 1 + random.nextInt(3);
       Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, factor, factor);
 
-      var after = apply(before, ReassignmentPlanner.balance(brokers, before));
+      var after = apply(before, balance(brokers, before));
 
       assertTrue(spread(loads(brokers, after, r -> r.subList(0, 1))) <= 1, "seed " + seed);
     }
@@ -64,7 +63,7 @@ class ReassignmentPlannerTest {
       List<Broker> brokers = brokers(4 + random.nextInt(7), racks);
       Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 4);
 
-      var after = apply(before, ReassignmentPlanner.balance(brokers, before));
+      var after = apply(before, balance(brokers, before));
 
       for (List<Integer> replicas : after.values()) {
         assertEquals(Math.min(racks, replicas.size()), racksOf(replicas, racks), "seed " + seed);
@@ -73,7 +72,7 @@ class ReassignmentPlannerTest {
           brokers.stream().collect(Collectors.groupingBy(Broker::rack)).values()) {
         assertTrue(spread(loads(rack, after, r -> r)) <= 1, "seed " + seed);
       }
-      assertEquals(List.of(), ReassignmentPlanner.balance(brokers, after), "seed " + seed);
+      assertEquals(List.of(), balance(brokers, after), "seed " + seed);
     }
   }
 
@@ -84,7 +83,7 @@ class ReassignmentPlannerTest {
       List<Broker> brokers = brokers(6 + random.nextInt(5), 3);
       Map<PartitionId, List<Integer>> before = skewedAssignment(random, brokers, 1, 4);
 
-      List<Move> moves = ReassignmentPlanner.drain(brokers.subList(1, brokers.size()), before);
+      List<Move> moves = drain(brokers.subList(1, brokers.size()), before);
 
       assertEquals(0, loads(brokers, apply(before, moves), r -> r).get(0), "seed " + seed);
       assertEquals(loads(brokers, before, r -> r).get(0), copies(moves), "seed " + seed);
@@ -99,9 +98,8 @@ class ReassignmentPlannerTest {
   void drainIsRefusedIfTooFewBrokersRemain() {
     var assignment = Map.of(new PartitionId("orders", 0), List.of(0, 1, 2));
 
-    ConsoleException refusal =
-        assertThrows(
-            ConsoleException.class, () -> ReassignmentPlanner.drain(brokers(2, 0), assignment));
+    PlanException refusal =
+        assertThrows(PlanException.class, () -> drain(brokers(2, 0), assignment));
 
     assertEquals(
         "Topic orders has replication factor 3, but the drain would leave 2 brokers. Add a broker"
@@ -116,7 +114,7 @@ class ReassignmentPlannerTest {
       before.put(new PartitionId(i < 4 ? "a" : "b", i % 4), List.of(0));
     }
 
-    List<Move> moves = ReassignmentPlanner.balance(brokers(2, 0), before);
+    List<Move> moves = balance(brokers(2, 0), before);
 
     assertEquals(
         List.of("a", "a", "b", "b"), moves.stream().map(move -> move.partition().topic()).toList());
@@ -131,7 +129,7 @@ class ReassignmentPlannerTest {
     }
     List<Broker> brokers = brokers(12, 3);
 
-    var after = apply(before, ReassignmentPlanner.balance(brokers, before));
+    var after = apply(before, balance(brokers, before));
 
     assertEquals(0, spread(loads(brokers, after, r -> r)));
     assertEquals(1, spread(loads(brokers, after, r -> r.subList(0, 1))));
@@ -150,7 +148,7 @@ class ReassignmentPlannerTest {
       selected.keySet().removeIf(id -> !id.topic().equals("topic-0"));
       int factor = 1 + random.nextInt(5);
 
-      List<Move> moves = ReassignmentPlanner.resize(brokers, before, selected, factor);
+      List<Move> moves = resize(brokers, before, selected, factor);
 
       assertEquals(
           selected.values().stream().filter(p -> p.isrNodes().size() != factor).count(),
@@ -182,10 +180,9 @@ class ReassignmentPlannerTest {
       selected.put(new PartitionId("orders", i), state(0, List.of(0)));
     }
 
-    List<Move> moves = ReassignmentPlanner.resize(brokers(4, 0), before, selected, 2);
+    List<Move> moves = resize(brokers(4, 0), before, selected, 2);
 
-    assertEquals(
-        Map.of(1, 2, 2, 2, 3, 2), ClusterReplicaAssignment.countByBroker(moves, Move::adding));
+    assertEquals(Map.of(1, 2, 2, 2, 3, 2), countByBroker(moves, Move::adding));
   }
 
   @Test
@@ -193,10 +190,61 @@ class ReassignmentPlannerTest {
     PartitionId id = new PartitionId("orders", 0);
 
     List<Move> moves =
-        ReassignmentPlanner.resize(
+        resize(
             brokers(4, 2), Map.of(id, List.of(9, 1, 2, 0)), Map.of(id, state(0, List.of(2, 0))), 2);
 
     assertEquals(List.of(2, 0), moves.get(0).to());
+  }
+
+  private static ClusterLoad cluster(
+      List<Broker> brokers, Map<PartitionId, List<Integer>> assignment) {
+    ClusterLoad cluster = RandomClusters.brokers(0, 0);
+    brokers.forEach(broker -> cluster.brokers().put(broker.id(), broker));
+    assignment.forEach(
+        (id, replicas) -> RandomClusters.put(cluster, id.topic(), id.partition(), replicas, 0, 0));
+    return cluster;
+  }
+
+  private static List<Move> balance(
+      List<Broker> brokers, Map<PartitionId, List<Integer>> assignment) {
+    return RandomClusters.balance(cluster(brokers, assignment));
+  }
+
+  private static List<Move> drain(
+      List<Broker> remaining, Map<PartitionId, List<Integer>> assignment) {
+    ClusterLoad cluster = cluster(remaining, assignment);
+    return ReassignmentPlanner.drain(
+        cluster, Set.copyOf(cluster.downBrokers()), PlanLimits.DEFAULT);
+  }
+
+  private static List<Move> resize(
+      List<Broker> brokers,
+      Map<PartitionId, List<Integer>> assignment,
+      Map<PartitionId, Partition> selected,
+      int factor) {
+    ClusterLoad cluster = cluster(brokers, assignment);
+    selected.forEach(
+        (id, state) ->
+            cluster
+                .partitions()
+                .put(
+                    id,
+                    new ClusterLoad.Partition(
+                        cluster.partition(id).replicas(),
+                        state.leaderId(),
+                        state.isrNodes(),
+                        0,
+                        0,
+                        false)));
+    return ReassignmentPlanner.resize(cluster, selected.keySet().iterator().next().topic(), factor);
+  }
+
+  private static <T> Map<Integer, Integer> countByBroker(
+      Collection<T> items, Function<T, List<Integer>> brokers) {
+    return items.stream()
+        .map(brokers)
+        .flatMap(List::stream)
+        .collect(Collectors.toMap(id -> id, id -> 1, Integer::sum));
   }
 
   private static Partition state(int leader, List<Integer> isr) {
@@ -205,9 +253,7 @@ class ReassignmentPlannerTest {
 
   /** Returns brokers with ids from 0, which are assigned to the racks in turn. */
   private static List<Broker> brokers(int count, int racks) {
-    return IntStream.range(0, count)
-        .mapToObj(id -> new Broker(id, racks == 0 ? null : "rack-" + id % racks))
-        .toList();
+    return List.copyOf(RandomClusters.brokers(count, racks).brokers().values());
   }
 
   private static long racksOf(List<Integer> replicas, int racks) {
@@ -252,8 +298,7 @@ class ReassignmentPlannerTest {
       List<Broker> brokers,
       Map<PartitionId, List<Integer>> assignment,
       Function<List<Integer>, List<Integer>> counted) {
-    Map<Integer, Integer> counts =
-        ClusterReplicaAssignment.countByBroker(assignment.values(), counted);
+    Map<Integer, Integer> counts = countByBroker(assignment.values(), counted);
     return brokers.stream().map(broker -> counts.getOrDefault(broker.id(), 0)).toList();
   }
 

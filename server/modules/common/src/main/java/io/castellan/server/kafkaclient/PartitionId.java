@@ -1,4 +1,4 @@
-package io.castellan.server.console.client;
+package io.castellan.server.kafkaclient;
 
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,4 +1,4 @@
-package io.castellan.server.console.brokers;
+package io.castellan.server.balance.core;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -71,10 +71,18 @@ final class PreferredLeaderBalancer {
 
   private boolean transferOneLeadership(Leader source) {
     int lowestLoad = leaders.values().stream().mapToInt(leader -> leader.load).min().orElseThrow();
+    // Once a list has shown a broker below the mean, a further search is not worth its time.
+    double enough =
+        Math.min(
+            source.load - 2,
+            leaders.values().stream().mapToInt(leader -> leader.load).average().orElseThrow() - 1);
     Map<Leader, Transfer> reachedBy = new HashMap<>();
     Deque<Leader> queue = new ArrayDeque<>(List.of(source));
     Leader target = source;
-    while (!queue.isEmpty() && target.load > lowestLoad) {
+    if (source.load - lowestLoad < 2) {
+      return false;
+    }
+    while (!queue.isEmpty() && target.load > Math.max(lowestLoad, enough)) {
       Leader from = queue.remove();
       for (int i = 0; i < from.reorderable.size() && target.load > lowestLoad; i++) {
         for (int replica : from.reorderable.get(i)) {

@@ -1,4 +1,4 @@
-package io.castellan.server.console.common;
+package io.castellan.server.text;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

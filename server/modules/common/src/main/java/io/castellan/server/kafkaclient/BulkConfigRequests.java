@@ -1,33 +1,30 @@
-package io.castellan.server.console.brokers;
+package io.castellan.server.kafkaclient;
 
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterConfigsResource;
 import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
-import io.castellan.server.kafkaclient.KafkaCall;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
-/**
- * Builds requests that read or change selected config keys of many topics or brokers at once.
- * {@link ConfigResource} handles only one resource.
- */
-final class BulkConfigRequests {
-  static final byte TOPIC = 2;
-  static final byte BROKER = 4;
+/** Builds requests that read or change selected config keys of many topics or brokers at once. */
+public final class BulkConfigRequests {
+  public static final byte TOPIC = 2;
+  public static final byte BROKER = 4;
 
   private static final byte SET = 0;
   private static final byte DELETE = 1;
 
   private BulkConfigRequests() {}
 
-  static KafkaCall<?, DescribeConfigs.Response> describeBroker(int id, List<String> keys) {
+  public static KafkaCall<?, DescribeConfigs.Response> describeBroker(int id, List<String> keys) {
     return describe(BROKER, List.of(Integer.toString(id)), keys);
   }
 
-  static KafkaCall<?, DescribeConfigs.Response> describe(
-      byte type, List<String> names, List<String> keys) {
+  public static KafkaCall<?, DescribeConfigs.Response> describe(
+      byte type, List<String> names, @Nullable List<String> keys) {
     List<DescribeConfigs.Request.Resource> resources =
         names.stream().map(name -> new DescribeConfigs.Request.Resource(type, name, keys)).toList();
     return KafkaCall.of(
@@ -41,8 +38,13 @@ final class BulkConfigRequests {
    *
    * @param values one value for each key, by resource name; an empty value deletes the key
    */
-  static KafkaCall<?, IncrementalAlterConfigs.Response> alter(
+  public static KafkaCall<?, IncrementalAlterConfigs.Response> alter(
       byte type, List<String> keys, Map<String, List<String>> values) {
+    return alter(type, keys, values, false);
+  }
+
+  public static KafkaCall<?, IncrementalAlterConfigs.Response> alter(
+      byte type, List<String> keys, Map<String, List<String>> values, boolean validateOnly) {
     List<AlterConfigsResource> resources = new ArrayList<>();
     values.forEach(
         (name, row) -> {
@@ -56,7 +58,7 @@ final class BulkConfigRequests {
           resources.add(new AlterConfigsResource(type, name, changes));
         });
     return KafkaCall.of(
-        new IncrementalAlterConfigs.Request(resources, false),
+        new IncrementalAlterConfigs.Request(resources, validateOnly),
         IncrementalAlterConfigs.Response.class);
   }
 }

@@ -1,0 +1,37 @@
+package io.castellan.server.console.brokers;
+
+import io.castellan.server.balance.BalanceState;
+import io.castellan.server.balance.core.PlanException;
+import io.castellan.server.console.client.KafkaClusterClient;
+import io.castellan.server.console.client.KafkaErrorTranslator;
+import io.castellan.server.console.common.ConsoleException;
+import io.castellan.server.console.web.RouteHandler;
+import io.castellan.server.kafkaclient.ClusterException;
+
+/** Lets the console's routes call the package {@code balance}. */
+final class BalanceCalls {
+  private BalanceCalls() {}
+
+  /** Returns a handler that reports that package's failures to the user. */
+  static <I, O> RouteHandler<I, O> translated(RouteHandler<I, O> handler) {
+    return (session, input) -> {
+      try {
+        return KafkaErrorTranslator.translating(() -> handler.handle(session, input));
+      } catch (PlanException e) {
+        throw ConsoleException.conflict(e.getMessage());
+      }
+    };
+  }
+
+  /** Returns {@link BalanceState#UNKNOWN} for a user who may not read the brokers' config. */
+  static BalanceState state(KafkaClusterClient kafka) {
+    try {
+      return BalanceState.fetch(kafka.cluster());
+    } catch (ClusterException e) {
+      if (ClusterException.isAuthorizationFailure(e.error())) {
+        return BalanceState.UNKNOWN;
+      }
+      throw e;
+    }
+  }
+}

@@ -1,0 +1,22 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<project xmlns="http://maven.apache.org/POM/4.0.0"
+         xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
+         xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
+  <modelVersion>4.0.0</modelVersion>
+  <parent>
+    <groupId>io.castellan</groupId>
+    <artifactId>castellan-modules</artifactId>
+    <version>0.4.0</version>
+  </parent>
+
+  <artifactId>castellan-operator</artifactId>
+  <name>Castellan: the operator's tools</name>
+
+  <dependencies>
+    <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-common</artifactId>
+      <version>${project.version}</version>
+    </dependency>
+  </dependencies>
+</project>

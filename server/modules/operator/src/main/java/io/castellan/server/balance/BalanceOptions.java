@@ -1,0 +1,121 @@
+package io.castellan.server.balance;
+
+import io.castellan.server.balance.core.PlanLimits;
+import io.castellan.server.config.ConfigException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** The options that {@code castellan rebalance} and {@code castellan drain} share. */
+@Command(
+    name = "castellan rebalance",
+    description =
+        "Shows a plan that evens out the brokers' disk use, traffic, replicas and leaders. Nothing moves without --execute.",
+    footer = "Exit codes: 0 success, 1 refused or failed, 2 invalid arguments.")
+final class BalanceOptions {
+  /** The options of {@code castellan drain}. */
+  @Command(
+      name = "castellan drain",
+      description =
+          "Shows a plan that moves every replica off some brokers. Nothing moves without --execute.")
+  static final class Drain {
+    @Parameters(
+        paramLabel = "BROKER",
+        arity = "1..*",
+        split = ",",
+        hideParamSyntax = true,
+        description = "The ids of one or more brokers")
+    List<Integer> brokers = new ArrayList<>();
+
+    @Mixin BalanceOptions shared = new BalanceOptions();
+
+    @Option(
+        names = "--allow-fewer-racks",
+        arity = "0",
+        description = "Drain even if partitions end with more replicas in one rack")
+    boolean allowFewerRacks;
+
+    @Option(
+        names = "--check",
+        arity = "0",
+        description = "Only say whether the nodes can be switched off, and exit with 1 if not")
+    boolean check;
+  }
+
+  @Option(
+      names = "--bootstrap-server",
+      paramLabel = "HOST:PORT,…",
+      description =
+          "One or more brokers, Castellan or Apache Kafka 2.4 or later (default: localhost:9092)")
+  String servers = "localhost:9092";
+
+  @Option(
+      names = "--command-config",
+      paramLabel = "FILE",
+      description =
+          "Client properties, as for Apache Kafka's tools: security.protocol, ssl.* and sasl.*")
+  @Nullable Path commandConfig;
+
+  @Option(
+      names = "--execute",
+      arity = "0",
+      description = "Run the plan, or resume a run that was interrupted")
+  boolean execute;
+
+  @Option(
+      names = "--cancel",
+      arity = "0",
+      description =
+          "Undo the moves in progress and remove their throttle. A drained broker may get replicas again")
+  boolean cancel;
+
+  @Option(
+      names = "--throttle",
+      paramLabel = "MIB_PER_S",
+      description = "What each broker may send and receive for the moves, in MiB/s (default: 50)")
+  double throttleMib = 50;
+
+  @Option(
+      names = "--max-disk-use",
+      paramLabel = "PERCENT",
+      description = "Fill no broker beyond this (default: 85)")
+  int maxDiskPercent = PlanLimits.DEFAULT_DISK_PERCENT;
+
+  @Option(
+      names = "--wait",
+      paramLabel = "SECONDS",
+      description = "How long a broker may be down before the moves are cancelled (default: 300)")
+  int waitSeconds = BalanceRun.DEFAULT_PATIENCE_SECONDS;
+
+  @Option(names = "--moves", arity = "0", description = "Also list each partition's move")
+  boolean listsMoves;
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      hidden = true)
+  boolean help;
+
+  void validate(boolean check) {
+    if (Stream.of(execute, cancel, check).filter(set -> set).count() > 1) {
+      throw new ConfigException("Give only one of --execute, --cancel and --check");
+    } else if (!(throttleMib >= 0.001 && throttleMib <= 100_000)) {
+      throw new ConfigException(
+          "--throttle must be from 0.001 to 100000. It is in MiB/s, not in bytes");
+    } else if (maxDiskPercent < 1 || maxDiskPercent > 99) {
+      throw new ConfigException("--max-disk-use must be from 1 to 99");
+    } else if (waitSeconds < 1) {
+      throw new ConfigException("--wait must be at least 1");
+    }
+  }
+
+  long bytesPerSecond() {
+    return Math.round(throttleMib * (1 << 20));
+  }
+}

@@ -1,0 +1,157 @@
+package io.castellan.server.balance;
+
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
+
+import io.castellan.kafka.protocol.schema.Codecs;
+import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.PlanException;
+import io.castellan.server.balance.core.PlanLimits;
+import io.castellan.server.cli.CommandLineParser;
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.kafkaclient.BlockingKafkaClient;
+import io.castellan.server.kafkaclient.BrokerClientConfig;
+import io.castellan.server.kafkaclient.ClientSecurityInitializer;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.logging.LogMessageEscaper;
+import io.castellan.server.net.NettyTransport;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+
+/** The commands {@code castellan rebalance} and {@code castellan drain}. */
+public final class BalanceTool {
+  private static final int EXIT_FAILURE = 1;
+  private static final int EXIT_USAGE = 2;
+  private static final BrokerClientConfig CLIENT_CONFIG =
+      new BrokerClientConfig("castellan-balance", 5_000, 20_000, 256 << 20);
+
+  private final ClusterClient client;
+  private final BalanceOptions options;
+  private final BalanceGoal goal;
+  private final PlanPrinter printer;
+
+  private BalanceTool(
+      ClusterClient client, BalanceOptions options, BalanceGoal goal, PrintStream out) {
+    this.client = client;
+    this.options = options;
+    this.goal = goal;
+    this.printer = new PlanPrinter(out);
+  }
+
+  /** Runs the command {@code rebalance} or {@code drain}, and returns its exit code. */
+  public static int run(String command, List<String> args, PrintStream out, PrintStream err)
+      throws InterruptedException {
+    BalanceOptions.Drain drain = new BalanceOptions.Drain();
+    BalanceOptions options = drain.shared;
+    boolean drains = command.equals("drain");
+    Consumer<String> errors =
+        message -> err.println("castellan: " + LogMessageEscaper.escape(message));
+    try {
+      if (CommandLineParser.parse(drains ? drain : options, args).isUsageHelpRequested()) {
+        out.print(CommandLineParser.usage(drains ? drain : options));
+        return 0;
+      }
+      options.validate(drain.check);
+      if (drains && (drain.brokers.isEmpty() || Collections.min(drain.brokers) < 0)) {
+        throw new ConfigException("BROKER must be a broker's id");
+      }
+      List<HostPort> servers = CommandLineParser.brokers(options.servers);
+      KafkaClientSecurityConfig security =
+          options.commandConfig == null
+              ? KafkaClientSecurityConfig.NONE
+              : KafkaClientSecurityConfig.read(options.commandConfig, errors);
+      try (NettyTransport transport = NettyTransport.open("broker", 1);
+          ClusterClient client = connect(transport, servers, security)) {
+        BalanceTool tool =
+            new BalanceTool(
+                client,
+                options,
+                drains ? BalanceGoal.drain(drain.brokers) : BalanceGoal.REBALANCE,
+                out);
+        if (drain.check) {
+          return tool.checkDrained() ? 0 : EXIT_FAILURE;
+        } else if (options.cancel) {
+          tool.cancel();
+        } else {
+          tool.plan(new PlanLimits(options.maxDiskPercent / 100.0, !drain.allowFewerRacks));
+        }
+        return 0;
+      }
+    } catch (ConfigException | IOException | ClusterException | PlanException e) {
+      errors.accept(String.valueOf(e.getMessage()));
+      return e instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE;
+    }
+  }
+
+  private static ClusterClient connect(
+      NettyTransport transport, List<HostPort> servers, KafkaClientSecurityConfig security)
+      throws IOException {
+    Codecs codecs = Codecs.interpreted();
+    NettyTransport secured = transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
+    return new ClusterClient(
+        () -> servers,
+        (address, id) -> new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async());
+  }
+
+  private void plan(PlanLimits limits) throws InterruptedException {
+    BalanceState state = BalanceState.fetch(client);
+    BalancePlan plan = BalancePlan.propose(client, state, goal, limits);
+    plan.requireComplete();
+    printer.print(plan, options);
+    boolean drains = goal.kind() == BalanceGoal.Kind.DRAIN;
+    if (!drains && plan.moves().isEmpty() && state.unfinished() == null) {
+      long electable =
+          plan.cluster().partitions().values().stream()
+              .filter(ClusterLoad.Partition::isElectable)
+              .count();
+      printer.onNotice(
+          "Nothing to move: the brokers are as even as racks, disks and partition sizes allow.");
+      if (electable == 0) {
+        return;
+      }
+      printer.onNotice(
+          "The plan only elects the preferred leader of " + count(electable, "partition") + ".");
+    }
+    if (!options.execute) {
+      printer.onNotice(
+          state.unfinished() == null
+              ? "Nothing was changed. Add --execute to run the plan."
+              : "The "
+                  + state.unfinished()
+                  + " is running or was interrupted. Add --execute to continue here.");
+      return;
+    }
+    long patienceMs = 1000L * options.waitSeconds;
+    BalanceRun run = new BalanceRun(client, plan, options.bytesPerSecond(), patienceMs, printer);
+    printer.onNotice(
+        "If this is interrupted, the current batch goes on. Repeat the command to resume, or use --cancel.");
+    run.finish().forEach(printer::onNotice);
+  }
+
+  private void cancel() {
+    BalanceState state = BalanceState.fetch(client);
+    Set<Integer> marked = new TreeSet<>(goal.brokers());
+    marked.retainAll(state.drained());
+    if (marked.isEmpty() || goal.equals(state.unfinished())) {
+      state.requireFreeFor(goal);
+      RunCanceller.cancel(client, printer::onNotice);
+    }
+    BalanceState.setDrained(client, marked, false);
+    if (marked.isEmpty() && state.unfinished() == null) {
+      printer.onNotice("There is nothing to cancel.");
+    }
+    marked.forEach(id -> printer.onNotice("Broker " + id + " may get replicas again."));
+  }
+
+  private boolean checkDrained() {
+    DrainCheck check = new DrainCheck(client, new LoadSnapshot(client), goal.brokers());
+    return check.canSwitchOff(printer::onNotice);
+  }
+}

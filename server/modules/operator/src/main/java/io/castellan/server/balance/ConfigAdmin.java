@@ -1,0 +1,204 @@
+package io.castellan.server.balance;
+
+import static io.castellan.server.kafkaclient.BulkConfigRequests.BROKER;
+import static io.castellan.server.kafkaclient.BulkConfigRequests.TOPIC;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.lane.Clock;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
+final class ConfigAdmin {
+  private static final byte DYNAMIC_BROKER_SOURCE = 2;
+  private static final int TOPICS_PER_REQUEST = 1_000;
+  private static final int POLL_MS = 50;
+  private static final int PROPAGATION_MS = 5_000;
+
+  private final ClusterClient client;
+
+  ConfigAdmin(ClusterClient client) {
+    this.client = client;
+  }
+
+  /** Returns the keys of the default dynamic config of all brokers. */
+  Set<String> defaultKeys() {
+    return keys(client.sendToAnyBroker(describeBroker("")), config -> true);
+  }
+
+  void alterDefaults(List<String> set, List<String> deleted) {
+    Map<String, String> values = new TreeMap<>();
+    deleted.forEach(key -> values.put(key, ""));
+    set.forEach(key -> values.put(key, "true"));
+    if (!values.isEmpty()) {
+      // In ZooKeeper mode, Apache's brokers can overwrite each other's changes.
+      check(client.sendToController(alterBroker("", values)), "the brokers");
+      await(
+          client.liveBrokers(),
+          id -> describeBroker(""),
+          response -> {
+            Set<String> keys = keys(response, config -> true);
+            return keys.containsAll(set) && Collections.disjoint(keys, deleted);
+          });
+    }
+  }
+
+  /** Returns the keys of each live broker's own dynamic config. */
+  Map<Integer, Set<String>> brokerKeys() {
+    Map<Integer, Set<String>> keys = new TreeMap<>();
+    client
+        .sendToAll(client.liveBrokers(), id -> describeBroker(Integer.toString(id)))
+        .forEach((id, response) -> keys.put(id, ownKeys(response)));
+    return keys;
+  }
+
+  /** Changes a broker's own config. An empty value deletes its key. */
+  void alter(int brokerId, Map<String, String> values) {
+    String name = Integer.toString(brokerId);
+    check(client.send(brokerId, alterBroker(name, values)), "broker ");
+    await(
+        List.of(brokerId),
+        id -> describeBroker(name),
+        response -> {
+          Set<String> keys = ownKeys(response);
+          return values.entrySet().stream()
+              .allMatch(e -> keys.contains(e.getKey()) != e.getValue().isEmpty());
+        });
+  }
+
+  /**
+   * Returns the values of some keys, for each topic that exists and whose config the user may read.
+   */
+  Map<String, List<String>> topicValues(Collection<String> topics, List<String> keys) {
+    Map<String, List<String>> values = new TreeMap<>();
+    List<String> names = List.copyOf(topics);
+    for (int from = 0; from < names.size(); from += TOPICS_PER_REQUEST) {
+      List<String> batch = names.subList(from, Math.min(names.size(), from + TOPICS_PER_REQUEST));
+      for (var result :
+          client.sendToAnyBroker(BulkConfigRequests.describe(TOPIC, batch, keys)).results()) {
+        boolean denied = result.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code();
+        if (!isGone(result.errorCode()) && !denied) {
+          ClusterException.check(
+              result.errorCode(),
+              result.errorMessage(),
+              "read the config of topic " + result.resourceName());
+          values.put(result.resourceName(), values(result, keys));
+        }
+      }
+    }
+    return values;
+  }
+
+  /** Gives topics a value for each key, of which an empty one deletes it. */
+  void alterTopics(List<String> keys, Map<String, List<String>> values) {
+    if (!values.isEmpty()) {
+      check(client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, keys, values)), "topic ");
+      await(
+          client.liveBrokers(),
+          id -> BulkConfigRequests.describe(TOPIC, List.copyOf(values.keySet()), keys),
+          response ->
+              response.results().stream()
+                  .allMatch(
+                      result ->
+                          isGone(result.errorCode())
+                              || values(result, keys).equals(values.get(result.resourceName()))));
+    }
+  }
+
+  /** Fails unless the user may change these topics' key. */
+  void requireAlterable(Set<String> topics, String key) {
+    Map<String, List<String>> values = new TreeMap<>();
+    topics.forEach(topic -> values.put(topic, List.of("")));
+    if (!values.isEmpty()) {
+      check(
+          client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, List.of(key), values, true)),
+          "topic ");
+    }
+  }
+
+  private static KafkaCall<?, DescribeConfigs.Response> describeBroker(String name) {
+    return BulkConfigRequests.describe(BROKER, List.of(name), null);
+  }
+
+  private static KafkaCall<?, IncrementalAlterConfigs.Response> alterBroker(
+      String name, Map<String, String> values) {
+    return BulkConfigRequests.alter(
+        BROKER, List.copyOf(values.keySet()), Map.of(name, List.copyOf(values.values())));
+  }
+
+  private static Set<String> ownKeys(DescribeConfigs.Response response) {
+    return keys(response, config -> config.configSource() == DYNAMIC_BROKER_SOURCE);
+  }
+
+  private static Set<String> keys(
+      DescribeConfigs.Response response,
+      Predicate<DescribeConfigs.Response.ResourceResult> wanted) {
+    var result = response.results().get(0);
+    ClusterException.check(result.errorCode(), result.errorMessage(), "read the brokers' config");
+    return result.configs().stream()
+        .filter(wanted)
+        .map(config -> config.name())
+        .collect(Collectors.toSet());
+  }
+
+  private static List<String> values(DescribeConfigs.Response.Result result, List<String> keys) {
+    Map<String, String> all = new HashMap<>();
+    result
+        .configs()
+        .forEach(config -> all.put(config.name(), Objects.requireNonNullElse(config.value(), "")));
+    return keys.stream().map(key -> all.getOrDefault(key, "")).toList();
+  }
+
+  private static boolean isGone(short errorCode) {
+    return errorCode == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION.code();
+  }
+
+  private static void check(IncrementalAlterConfigs.Response response, String resource) {
+    for (var result : response.responses()) {
+      if (!isGone(result.errorCode())) {
+        ClusterException.check(
+            result.errorCode(),
+            result.errorMessage(),
+            "change the config of " + resource + result.resourceName());
+      }
+    }
+  }
+
+  /** The change may never show, because another one can follow it. So a timeout is no failure. */
+  private <T> void await(
+      List<Integer> brokers, IntFunction<KafkaCall<?, T>> read, Predicate<T> showsChange) {
+    long deadlineMs = Clock.SYSTEM.monotonicMs() + PROPAGATION_MS;
+    Map<Integer, KafkaCall<?, T>> behind = new TreeMap<>();
+    brokers.forEach(id -> behind.put(id, read.apply(id)));
+    while (true) {
+      Map<Integer, T> responses = client.sendToEach(behind, false, down -> {});
+      responses.values().removeIf(showsChange);
+      behind.keySet().retainAll(responses.keySet());
+      if (behind.isEmpty() || Clock.SYSTEM.monotonicMs() > deadlineMs) {
+        return;
+      }
+      try {
+        TimeUnit.MILLISECONDS.sleep(POLL_MS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        throw ClusterException.unavailable("Castellan is shutting down.");
+      }
+    }
+  }
+}

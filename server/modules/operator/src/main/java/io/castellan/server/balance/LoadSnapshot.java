@@ -1,0 +1,143 @@
+package io.castellan.server.balance;
+
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.balance.core.ClusterLoad;
+import io.castellan.server.balance.core.Move;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.logs.LogCluster;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A cluster's load and its reassignments in progress, as the admin API shows them. */
+public final class LoadSnapshot {
+  private final Map<PartitionId, Move> ongoing = new TreeMap<>();
+  private final Map<Integer, BrokerDisks> disks = new TreeMap<>();
+  private final Map<PartitionId, List<Integer>> offline = new HashMap<>();
+  private final ClusterLoad load = new ClusterLoad(new TreeMap<>(), new TreeMap<>());
+  private final boolean amqpMoves;
+
+  /** Reads all but the traffic. It fails unless every live broker responds. */
+  public LoadSnapshot(ClusterClient client) {
+    ReassignmentCalls.ongoing(client).forEach(move -> ongoing.put(move.partition(), move));
+    amqpMoves = ongoing.keySet().stream().anyMatch(id -> LogCluster.isPrivate(id.topic()));
+    Metadata.Response metadata = client.allMetadata();
+    if (metadata.brokers().isEmpty()) {
+      throw ClusterException.unavailable("The broker has no metadata yet.");
+    }
+    client
+        .sendToAll(
+            metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList(),
+            id -> KafkaCall.of(new DescribeLogDirs.Request(null), DescribeLogDirs.Response.class))
+        .forEach((id, response) -> disks.put(id, new BrokerDisks(response)));
+    for (var topic : metadata.topics()) {
+      String name = String.valueOf(topic.name());
+      for (var partition : topic.partitions()) {
+        if (!LogCluster.isPrivate(name) && !partition.replicaNodes().isEmpty()) {
+          add(new PartitionId(name, partition.partitionIndex()), partition);
+        }
+      }
+    }
+    ongoing.keySet().removeIf(id -> LogCluster.isPrivate(id.topic()));
+    for (var broker : metadata.brokers()) {
+      load.brokers()
+          .put(
+              broker.nodeId(),
+              Objects.requireNonNull(disks.get(broker.nodeId()))
+                  .describe(broker, load.partitions().keySet()));
+    }
+  }
+
+  private void add(PartitionId id, Metadata.Response.Partition partition) {
+    Move move = ongoing.get(id);
+    load.partitions()
+        .put(
+            id,
+            new ClusterLoad.Partition(
+                move == null ? partition.replicaNodes() : move.to(),
+                partition.leaderId(),
+                partition.isrNodes(),
+                partition.replicaNodes().stream()
+                    .mapToLong(broker -> size(broker, id))
+                    .max()
+                    .orElse(0),
+                0,
+                move != null || partition.leaderId() < 0));
+    if (!partition.offlineReplicas().isEmpty()) {
+      offline.put(id, partition.offlineReplicas());
+    }
+  }
+
+  public ClusterLoad load() {
+    return load;
+  }
+
+  /** Returns the reassignments in progress, without the AMQP server's own. */
+  Map<PartitionId, Move> ongoing() {
+    return ongoing;
+  }
+
+  /** Returns false for a broker that is down or has an offline directory. */
+  boolean listsAllLogs(int broker) {
+    BrokerDisks found = disks.get(broker);
+    return found != null && !found.hasOffline;
+  }
+
+  boolean hasAmqp() {
+    return disks.keySet().stream().flatMap(this::topicsOn).anyMatch(LogCluster::isPrivate);
+  }
+
+  boolean amqpMoves() {
+    return amqpMoves;
+  }
+
+  /** Returns the topics of which a broker has logs, whether the user may describe them or not. */
+  Stream<String> topicsOn(int broker) {
+    BrokerDisks found = disks.get(broker);
+    return found == null ? Stream.empty() : found.topics();
+  }
+
+  private long size(int broker, PartitionId id) {
+    BrokerDisks found = disks.get(broker);
+    return found == null ? 0 : found.size(id);
+  }
+
+  /** Returns what the new replicas of these moves have copied so far. */
+  long copiedBytes(Collection<Move> moves) {
+    return moves.stream()
+        .flatMapToLong(move -> move.adding().stream().mapToLong(id -> size(id, move.partition())))
+        .sum();
+  }
+
+  /** Returns a broker on which a move writes to a directory that is fuller than this, if any. */
+  Optional<Integer> fullTarget(Move move, double maxUse) {
+    return move.adding().stream()
+        .filter(
+            id -> disks.containsKey(id) && disks.get(id).directoryUse(move.partition()) > maxUse)
+        .findFirst();
+  }
+
+  /** Returns why a move in progress cannot complete at present, or null. */
+  @Nullable String obstacle(Move move) {
+    for (int id : move.to()) {
+      if (!disks.containsKey(id)) {
+        return "broker " + id + " is down";
+      } else if (offline.getOrDefault(move.partition(), List.of()).contains(id)) {
+        return "the replica of " + move.partition() + " on broker " + id + " is offline";
+      }
+    }
+    return load.partition(move.partition()).leader() < 0
+        ? move.partition() + " has no leader"
+        : null;
+  }
+}

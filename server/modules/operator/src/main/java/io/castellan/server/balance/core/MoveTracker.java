@@ -1,0 +1,105 @@
+package io.castellan.server.balance.core;
+
+import io.castellan.server.kafkaclient.PartitionId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Follows a plan's moves from one snapshot to the next. It goes by what the cluster shows, because
+ * a request that has failed may still have started a move.
+ */
+public final class MoveTracker {
+  /** How long a broker's metadata may lag behind the controller's list of reassignments. */
+  private static final long LAG_MS = 10_000;
+
+  private final Map<PartitionId, Move> open = new LinkedHashMap<>();
+  private final Set<PartitionId> started = new HashSet<>();
+  private final Map<PartitionId, Long> missingSinceMs = new HashMap<>();
+  private int done;
+  private long doneBytes;
+
+  public void add(List<Move> moves) {
+    moves.forEach(move -> open.put(move.partition(), move));
+  }
+
+  public void onStarted(Move move) {
+    open.put(move.partition(), move);
+    started.add(move.partition());
+  }
+
+  /**
+   * Returns the moves that have completed since the last snapshot.
+   *
+   * @throws PlanException if another tool has cancelled or replaced one
+   */
+  public List<Move> update(
+      ClusterLoad cluster, Map<PartitionId, Move> ongoing, long nowMs, Consumer<String> notices) {
+    List<Move> completed = new ArrayList<>();
+    for (Move move : List.copyOf(open.values())) {
+      PartitionId id = move.partition();
+      ClusterLoad.Partition partition = cluster.partitions().get(id);
+      if (partition == null) {
+        close(id); // Its topic was deleted.
+      } else if (partition.replicas().equals(move.to()) && ongoing.containsKey(id)) {
+        started.add(id);
+        missingSinceMs.remove(id);
+      } else if (partition.replicas().equals(move.to())) {
+        completed.add(move);
+        close(id);
+      } else if (started.contains(id)) {
+        if (nowMs - missingSinceMs.computeIfAbsent(id, key -> nowMs) > LAG_MS) {
+          throw new PlanException(
+              "Another tool has cancelled or changed the reassignment of " + id + ".");
+        }
+      } else if (!partition.replicas().equals(move.from())) {
+        notices.accept("Skipping " + id + ", whose replicas have changed since the plan was made.");
+        close(id);
+      }
+    }
+    done += completed.size();
+    doneBytes += cluster.bytesToCopy(completed);
+    return completed;
+  }
+
+  private void close(PartitionId id) {
+    open.remove(id);
+    started.remove(id);
+    missingSinceMs.remove(id);
+  }
+
+  /** Returns whether a move has left the controller's list, and its outcome is not known yet. */
+  public boolean isUnsettled() {
+    return !missingSinceMs.isEmpty();
+  }
+
+  public boolean isActive(Move ongoing) {
+    return started.contains(ongoing.partition());
+  }
+
+  public List<Move> active() {
+    return open.values().stream().filter(this::isActive).toList();
+  }
+
+  public List<Move> pending() {
+    return open.values().stream().filter(move -> !isActive(move)).toList();
+  }
+
+  public Collection<Move> open() {
+    return open.values();
+  }
+
+  public int done() {
+    return done;
+  }
+
+  public long doneBytes() {
+    return doneBytes;
+  }
+}

@@ -1,0 +1,335 @@
+package io.castellan.server.balance.core;
+
+import static io.castellan.server.balance.core.RandomClusters.GIB;
+import static io.castellan.server.balance.core.RandomClusters.balance;
+import static io.castellan.server.balance.core.RandomClusters.brokers;
+import static io.castellan.server.balance.core.RandomClusters.fill;
+import static io.castellan.server.balance.core.RandomClusters.imbalance;
+import static io.castellan.server.balance.core.RandomClusters.leastBytes;
+import static io.castellan.server.balance.core.RandomClusters.put;
+import static io.castellan.server.balance.core.RandomClusters.setCapacity;
+import static java.util.Objects.requireNonNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.server.balance.core.ClusterLoad.Share;
+import io.castellan.server.kafkaclient.PartitionId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** Tests the planner on seeded clusters whose partitions have sizes and traffic. */
+@Timeout(120)
+class PlannerPropertiesTest {
+  private static void forSeeds(Consumer<Random> property) {
+    List<String> failures = new ArrayList<>();
+    for (int seed = 0; seed < 100; seed++) {
+      try {
+        property.accept(new Random(new SplittableRandom(seed).nextLong()));
+      } catch (AssertionError | PlanException e) {
+        failures.add("seed " + seed + ": " + e.getMessage());
+      }
+    }
+    assertEquals(List.of(), failures);
+  }
+
+  private static ClusterLoad cluster(Random random, int racks) {
+    int brokers = random.nextInt(4, 12);
+    return fill(
+        brokers(brokers, racks), random, brokers * random.nextInt(30, 80), random.nextInt(1, 4));
+  }
+
+  private static ClusterLoad balanced(ClusterLoad cluster) {
+    return cluster.after(balance(cluster));
+  }
+
+  private static ClusterLoad grown(ClusterLoad cluster) {
+    return new ClusterLoad(
+        brokers(cluster.brokers().size() + 1, 0).brokers(), cluster.partitions());
+  }
+
+  private static void assertAtMost(double limit, double value, String what) {
+    assertTrue(value <= limit, what + " is " + value);
+  }
+
+  /**
+   * Returns the largest partition's part of a broker's mean load, or 0 if it is below an eighth.
+   */
+  private static double grain(ClusterLoad cluster, ToLongFunction<ClusterLoad.Partition> load) {
+    var replicas =
+        cluster.partitions().values().stream()
+            .flatMapToLong(
+                partition ->
+                    partition.replicas().stream().mapToLong(id -> load.applyAsLong(partition)))
+            .summaryStatistics();
+    double part = (double) replicas.getMax() * cluster.brokers().size() / replicas.getSum();
+    return part < 0.125 ? 0 : part;
+  }
+
+  private static long used(ClusterLoad cluster, int broker) {
+    return requireNonNull(cluster.shares().get(broker)).bytes();
+  }
+
+  @Test
+  void evensOutDiskTrafficReplicasAndLeaders() {
+    forSeeds(
+        random -> {
+          ClusterLoad after = balanced(grown(cluster(random, 0)));
+          assertAtMost(0.06, imbalance(after, Share::bytes), "disk");
+          assertAtMost(
+              Math.max(0.11, grain(after, ClusterLoad.Partition::bytesPerSecond)),
+              imbalance(after, Share::bytesPerSecond),
+              "traffic");
+          assertAtMost(0.11, imbalance(after, Share::replicas), "replicas");
+          assertAtMost(0.11, imbalance(after, Share::leaders), "leaders");
+        });
+  }
+
+  @Test
+  void balancedClusterGetsAnEmptyPlan() {
+    forSeeds(
+        random -> assertEquals(0, balance(balanced(cluster(random, random.nextInt(5)))).size()));
+  }
+
+  @Test
+  void newBrokerCostsLittleMoreThanItsShare() {
+    forSeeds(
+        random -> {
+          ClusterLoad grown = grown(balanced(cluster(random, 0)));
+          // The least cost ignores traffic, which may take a swap of two large partitions.
+          assertAtMost(
+              1.2 + 2 * grain(grown, ClusterLoad.Partition::bytes),
+              grown.bytesToCopy(balance(grown)) / leastBytes(grown),
+              "the cost");
+        });
+  }
+
+  @Test
+  void noMoveWeakensRackSpreadOrChangesTheReplicationFactor() {
+    forSeeds(
+        random -> {
+          int racks = random.nextInt(2, 4);
+          ClusterLoad cluster =
+              fill(brokers(random.nextInt(7, 12), racks), random, 200, random.nextInt(2, 5));
+          List<Move> moves = new ArrayList<>(balance(cluster));
+          moves.addAll(ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT));
+          for (Move move : moves) {
+            assertEquals(move.from().size(), Set.copyOf(move.to()).size());
+            var before =
+                move.from().stream()
+                    .collect(Collectors.groupingBy(id -> id % racks, Collectors.counting()));
+            var after =
+                move.to().stream()
+                    .collect(Collectors.groupingBy(id -> id % racks, Collectors.counting()));
+            assertTrue(
+                after.size() >= before.size()
+                    && Collections.max(after.values()) <= Collections.max(before.values()),
+                move.toString());
+          }
+        });
+  }
+
+  @Test
+  void noOrderOfTheMovesOverfillsADisk() {
+    forSeeds(
+        random -> {
+          ClusterLoad cluster = grown(cluster(random, 0));
+          for (int id : List.copyOf(cluster.brokers().keySet())) {
+            setCapacity(
+                cluster, id, used(cluster, id) + (long) (random.nextDouble() * used(cluster, 0)));
+          }
+          List<Move> moves = balance(cluster);
+          cluster
+              .brokers()
+              .forEach(
+                  (id, broker) -> {
+                    long incoming =
+                        moves.stream()
+                            .filter(move -> move.adding().contains(id))
+                            .mapToLong(move -> cluster.partition(move.partition()).bytes())
+                            .sum();
+                    assertTrue(
+                        incoming == 0
+                            || used(cluster, id) + incoming <= 0.85 * broker.capacityBytes());
+                  });
+        });
+  }
+
+  @Test
+  void smallDiskIsRelieved() {
+    forSeeds(
+        random -> {
+          ClusterLoad cluster = balanced(cluster(random, 0));
+          long capacity = (long) (used(cluster, 0) / random.nextDouble(0.86, 1));
+          setCapacity(cluster, 0, capacity);
+          assertAtMost(0.84, (double) used(balanced(cluster), 0) / capacity, "its use");
+
+          AutoBalancePolicy policy = new AutoBalancePolicy();
+          policy.check(cluster, Set.of(), PlanLimits.DEFAULT);
+          assertEquals(
+              Map.of(0, "broker 0 is more than 85% full"),
+              policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
+          List<Move> moves = policy.plan(cluster, Set.of(0), Set.of(), PlanLimits.DEFAULT, 0);
+          assertEquals(Map.of(), policy.check(cluster.after(moves), Set.of(), PlanLimits.DEFAULT));
+        });
+  }
+
+  @Test
+  void drainCopiesOnlyThatBrokersDataAndLeavesTheRestEven() {
+    forSeeds(
+        random -> {
+          ClusterLoad cluster = balanced(cluster(random, 0));
+          List<Move> moves = ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT);
+          assertEquals(used(cluster, 0), cluster.bytesToCopy(moves));
+          ClusterLoad rest =
+              new ClusterLoad(cluster.brokers().tailMap(1), cluster.after(moves).partitions());
+          assertEquals(List.of(), rest.downBrokers());
+          long largest =
+              moves.stream()
+                  .mapToLong(move -> cluster.bytesToCopy(List.of(move)))
+                  .max()
+                  .orElseThrow();
+          assertAtMost(
+              Math.max(0.1, (double) largest / used(cluster, 0)),
+              imbalance(rest, Share::bytes),
+              "disk");
+        });
+  }
+
+  @Test
+  void pinnedPartitionsAndCordonedBrokersAreLeftAlone() {
+    forSeeds(
+        random -> {
+          ClusterLoad cluster = grown(cluster(random, 0));
+          Set<PartitionId> pinned =
+              cluster.partitions().keySet().stream()
+                  .filter(id -> random.nextBoolean())
+                  .collect(Collectors.toSet());
+          List<Move> moves = balance(cluster.pinning(pinned).closing(Set.of(1)));
+          assertFalse(moves.isEmpty());
+          moves.forEach(
+              move -> assertFalse(pinned.contains(move.partition()) || move.adding().contains(1)));
+        });
+  }
+
+  @Test
+  void automaticBalancingFillsANewBrokerAndThenRestsWhileSizesVary() {
+    forSeeds(
+        random -> {
+          ClusterLoad cluster = grown(balanced(cluster(random, 0)));
+          AutoBalancePolicy policy = new AutoBalancePolicy();
+          assertEquals(Map.of(), policy.check(cluster, Set.of(), PlanLimits.DEFAULT));
+          Set<Integer> due = policy.check(cluster, Set.of(), PlanLimits.DEFAULT).keySet();
+          assertEquals(Set.of(cluster.brokers().lastKey()), due);
+          List<Move> moves = policy.plan(cluster, due, Set.of(), PlanLimits.DEFAULT, 0);
+          for (int check = 0; check < 5; check++) {
+            ClusterLoad later = new ClusterLoad(cluster.brokers(), new TreeMap<>());
+            cluster
+                .after(moves)
+                .partitions()
+                .forEach(
+                    (id, old) ->
+                        put(
+                            later,
+                            id.topic(),
+                            id.partition(),
+                            old.replicas(),
+                            (long) (old.bytes() * random.nextDouble(0.7, 1.3)),
+                            0));
+            assertEquals(Map.of(), policy.check(later, Set.of(), PlanLimits.DEFAULT));
+          }
+        });
+  }
+
+  @Test
+  void partitionRestsAfterAnAutomaticMove() {
+    ClusterLoad cluster = brokers(2, 0);
+    AutoBalancePolicy policy = new AutoBalancePolicy();
+    for (int i = 0; i < 2; i++) {
+      policy.onMoved(new Move(put(cluster, "t", i, List.of(0), GIB, 0), List.of(1), List.of(0)), 0);
+    }
+    assertEquals(
+        0,
+        policy
+            .plan(cluster, Set.of(1), Set.of(), PlanLimits.DEFAULT, AutoBalancePolicy.REST_MS - 1)
+            .size());
+    assertEquals(
+        1,
+        policy
+            .plan(cluster, Set.of(1), Set.of(), PlanLimits.DEFAULT, AutoBalancePolicy.REST_MS)
+            .size());
+  }
+
+  @Test
+  void trafficIsEvenedOutBetweenEqualDisks() {
+    ClusterLoad cluster = brokers(2, 0);
+    for (int i = 0; i < 4; i++) {
+      put(cluster, "hot", i, List.of(0), GIB, 1 << 20);
+      put(cluster, "cold", i, List.of(1), GIB, 0);
+    }
+    assertEquals(
+        Set.of(new Share(4 * GIB, 2 << 20, 4, 4)), Set.copyOf(balanced(cluster).shares().values()));
+  }
+
+  @Test
+  void busyLeadersAreSpreadWithoutCopying() {
+    ClusterLoad cluster = brokers(2, 0);
+    for (int i = 0; i < 4; i++) {
+      put(cluster, "hot", i, List.of(0, 1), GIB, 1 << 20);
+      put(cluster, "cold", i, List.of(1, 0), GIB, 0);
+    }
+    assertEquals(
+        List.of("cold", "cold", "hot", "hot"),
+        balance(cluster).stream().map(move -> move.partition().topic()).toList());
+  }
+
+  @Test
+  void hugePartitionDoesNotDriveTinyOnesAway() {
+    ClusterLoad cluster = brokers(3, 0);
+    put(cluster, "huge", 0, List.of(0), 100 * GIB, 0);
+    for (int i = 0; i < 60; i++) {
+      put(cluster, "tiny", i, List.of(i % 3), 1000, 0);
+    }
+    assertEquals(List.of(), balance(cluster));
+  }
+
+  @Test
+  void impossibleDrainIsRefusedWithTheReason() {
+    ClusterLoad cluster = brokers(4, 3);
+    put(cluster, "orders", 0, List.of(0, 1, 2), GIB, 0);
+    assertRefused(cluster, 2, "more replicas of orders-0 in one rack");
+    assertEquals(
+        1, ReassignmentPlanner.drain(cluster, Set.of(2), new PlanLimits(0.85, false)).size());
+    setCapacity(cluster, 3, GIB);
+    assertRefused(cluster, 0, "would be more than 85% full");
+    setCapacity(cluster, 3, 2 * GIB);
+    assertEquals(1, ReassignmentPlanner.drain(cluster, Set.of(0), PlanLimits.DEFAULT).size());
+    cluster
+        .brokers()
+        .put(0, new ClusterLoad.Broker(0, "rack-0", true, 3 * GIB, ClusterLoad.UNLIMITED));
+    assertRefused(cluster, 0, "would be more than 85% full");
+    cluster.brokers().remove(1);
+    assertRefused(cluster, 0, "Broker 1 is down");
+  }
+
+  private static void assertRefused(ClusterLoad cluster, int broker, String reason) {
+    String message =
+        assertThrows(
+                PlanException.class,
+                () -> ReassignmentPlanner.drain(cluster, Set.of(broker), PlanLimits.DEFAULT))
+            .getMessage();
+    assertTrue(message.contains(reason), message);
+  }
+}
