@@ -6,6 +6,7 @@ import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -77,7 +78,9 @@ final class Layouts {
     Machine zooKeeper = zooKeeper(site, 1, "data").get(0);
     List<Machine> brokers =
         site.add(
-            "broker", count, config -> new NodeServer(Node.start(null, BrokerConfig.of(config))));
+            "broker",
+            count,
+            config -> new NodeServer(Node.start(null, BrokerConfig.of(writeAmqp(config)))));
     for (Machine broker : brokers) {
       defineBroker(site, broker, false, logDirs);
       String connect = HOST + site.network.route(broker, zooKeeper, "client");
@@ -99,6 +102,16 @@ final class Layouts {
     return nodes;
   }
 
+  /** Returns brokers of which the first three are also the controllers. */
+  static List<Machine> growingKraft(Site site, int count) {
+    List<Machine> nodes = site.add("node", count, Layouts::startKraft);
+    for (Machine node : nodes) {
+      defineBroker(site, node, node.id <= 3, "a");
+      defineKraft(site, node, node.id <= 3 ? "broker,controller" : "broker", nodes.subList(0, 3));
+    }
+    return nodes;
+  }
+
   /** Returns the brokers, which share one controller. */
   static List<Machine> isolatedKraft(Site site, int count, String... logDirs) {
     List<Machine> voters = site.add("controller", 1, Layouts::startKraft);
@@ -114,14 +127,18 @@ final class Layouts {
   }
 
   private static NodeServer startKraft(Map<String, String> config) throws Exception {
+    return new NodeServer(Node.start(KraftConfig.of(writeAmqp(config))));
+  }
+
+  private static Map<String, String> writeAmqp(Map<String, String> config) throws IOException {
     String amqp = config.remove("rabbitmq.conf");
     if (amqp != null) {
       Files.writeString(Path.of(requireNonNull(config.get("castellan.amqp.config.file"))), amqp);
     }
-    return new NodeServer(Node.start(KraftConfig.of(config)));
+    return config;
   }
 
-  /** Turns AMQP on beside KRaft brokers. */
+  /** Turns AMQP on beside brokers. */
   static List<Machine> withAmqp(List<Machine> brokers) {
     for (Machine broker : brokers) {
       Path file = broker.volumes.get(0).path().resolveSibling("rabbitmq.conf");

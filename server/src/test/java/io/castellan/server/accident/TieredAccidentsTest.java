@@ -4,6 +4,10 @@ import static io.castellan.server.accident.TieredSite.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.server.balance.LoadSnapshot;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.PartitionId;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -68,6 +72,18 @@ class TieredAccidentsTest {
     } catch (Exception | AssertionError e) {
       tier.close();
       throw e;
+    }
+  }
+
+  @Test
+  void balancingCountsOnlyTheLocalPartOfALog() throws Exception {
+    try (TieredSite tier = start(true);
+        ClusterClient client =
+            new ClusterClient(
+                () -> List.of(new HostPort("localhost", 0)),
+                (address, id) -> tier.broker.broker().logCluster().client(tier.broker.id))) {
+      assertEquals(0, new LoadSnapshot(client).load().partition(new PartitionId("t", 0)).bytes());
+      assertEquals("0a 1b", tier.read("t"));
     }
   }
 

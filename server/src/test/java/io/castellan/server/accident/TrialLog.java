@@ -107,6 +107,10 @@ final class TrialLog {
     return taken;
   }
 
+  synchronized List<String> linesWith(String text) {
+    return lines.stream().filter(line -> line.contains(text)).toList();
+  }
+
   private synchronized void add(String line) {
     lines.add(LocalTime.now(ZoneOffset.UTC).truncatedTo(ChronoUnit.MILLIS) + " " + line);
   }

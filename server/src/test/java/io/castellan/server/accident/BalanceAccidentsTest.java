@@ -1,0 +1,366 @@
+package io.castellan.server.accident;
+
+import static io.castellan.server.accident.BalanceSite.CRAWL;
+import static io.castellan.server.accident.BalanceSite.TOPIC;
+import static io.castellan.server.accident.BalanceSite.eventually;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.server.balance.BalanceGoal;
+import io.castellan.server.balance.BalancePlan;
+import io.castellan.server.balance.BalanceRun;
+import io.castellan.server.balance.BalanceState;
+import io.castellan.server.balance.MoveThrottle;
+import io.castellan.server.balance.core.PlanException;
+import io.castellan.server.balance.core.PlanLimits;
+import io.castellan.server.config.HostPort;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.KafkaSender;
+import io.castellan.server.lifecycle.Closer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.NewPartitionReassignment;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInfo;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The accidents of {@code castellan rebalance} and {@code drain}, and automatic balancing. */
+@Tag("slow")
+class BalanceAccidentsTest {
+
+  private static final String COMPLETE = "is complete";
+
+  private Path root;
+  private final Closer closer = new Closer();
+
+  @BeforeEach
+  void name(@TempDir Path directory, TestInfo test) {
+    root = directory.resolve(test.getTestMethod().orElseThrow().getName());
+  }
+
+  @AfterEach
+  void stop() {
+    closer.close();
+  }
+
+  /** Returns three brokers with data, and an empty fourth. */
+  private BalanceSite grown(boolean kraft) throws Exception {
+    BalanceSite cluster = closer.add(new BalanceSite(root, kraft, 1));
+    cluster.fill(24);
+    cluster.start(cluster.spares);
+    return cluster;
+  }
+
+  private static void set(
+      BalanceSite cluster, ConfigResource.Type type, Object name, String key, String value)
+      throws Exception {
+    var change = new AlterConfigOp(new ConfigEntry(key, value), AlterConfigOp.OpType.SET);
+    cluster
+        .admin
+        .incrementalAlterConfigs(Map.of(new ConfigResource(type, name.toString()), List.of(change)))
+        .all()
+        .get();
+    eventually(() -> assertTrue(cluster.leftovers().contains(name + " " + key + "=" + value)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void killedCommandIsCancelledOrResumedAndOtherThrottlesStay(boolean kraft) throws Exception {
+    BalanceSite cluster = grown(kraft);
+    int first = cluster.brokers.get(0).id;
+    String list =
+        IntStream.range(0, 24).mapToObj(i -> i + ":" + first).collect(Collectors.joining(","));
+    set(cluster, ConfigResource.Type.TOPIC, TOPIC, "leader.replication.throttled.replicas", list);
+    set(
+        cluster,
+        ConfigResource.Type.BROKER,
+        first,
+        "leader.replication.throttled.rate",
+        "99000000");
+    String[] theirs = {
+      TOPIC + " leader.replication.throttled.replicas=" + list,
+      first + " leader.replication.throttled.rate=99000000"
+    };
+    cluster.run("rebalance").expect(0, "Nothing was changed");
+    cluster.expectAtRest(theirs);
+
+    cluster.run("rebalance --execute " + CRAWL).awaitMoves().kill();
+    assertFalse(cluster.moving().isEmpty());
+    cluster.run("rebalance --cancel").expect(0, "Cancelled the rebalance");
+    cluster.expectAtRest(theirs);
+    assertEquals(0, cluster.replicasOn(cluster.spares.get(0)));
+
+    cluster.run("rebalance --execute " + CRAWL).awaitMoves().kill();
+    cluster.run("rebalance --execute").expect(0, "An earlier run is still moving");
+    cluster.expectAtRest(theirs);
+    cluster.expectEven();
+    cluster.run("rebalance").expect(0, "Nothing to move");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void secondCommandIsRefusedOrTakesOver(boolean kraft) throws Exception {
+    BalanceSite cluster = grown(kraft);
+    BalanceSite.Command first = cluster.run("rebalance --execute " + CRAWL).awaitMoves();
+    cluster.run("drain 3 --execute").expect(1, "The rebalance is running or was interrupted");
+    BalanceSite.Command second = cluster.run("rebalance --execute " + CRAWL).awaitMoves();
+    first.expect(1, "taken it over");
+    assertFalse(cluster.moving().isEmpty());
+    cluster.run("rebalance --cancel").expect(0, "Cancelled");
+    second.expect(1, "cancelled the rebalance");
+    cluster.expectAtRest();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void movesToADeadTargetAreCancelled(boolean kraft) throws Exception {
+    BalanceSite cluster = grown(kraft);
+    Machine target = cluster.spares.get(0);
+    BalanceSite.Command run = cluster.run("rebalance --execute --wait=3 " + CRAWL).awaitMoves();
+    target.kill();
+    run.expect(1, "Gave up after 3 s: broker " + target.id + " is down");
+    cluster.expectAtRest();
+
+    cluster.start(cluster.spares);
+    cluster.run("rebalance --execute").expect(0, COMPLETE);
+    cluster.expectAtRest();
+
+    target.kill();
+    cluster.awaitLiveBrokers();
+    cluster.run("rebalance --execute").expect(1, "Start it, or drain it");
+    cluster.run("drain --execute " + target.id).expect(0, "can be switched off");
+    cluster.expectAtRest();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void runOutlastsAControllerFailover(boolean kraft) throws Exception {
+    BalanceSite cluster = grown(kraft);
+    int id =
+        kraft
+            ? cluster.admin.describeMetadataQuorum().quorumInfo().get().leaderId()
+            : cluster.admin.describeCluster().controller().get().id();
+    Machine controller = cluster.site.machines.get(id - 1);
+    BalanceSite.Command run = cluster.run("rebalance --execute " + CRAWL).awaitMoves();
+    controller.kill();
+    run.awaitOutput("Waiting: broker " + id + " is down");
+    cluster.start(List.of(controller));
+    new MoveThrottle(client(cluster, response -> response)).setRate(50 << 20);
+    run.expect(0, COMPLETE);
+    cluster.expectAtRest();
+    cluster.expectEven();
+  }
+
+  /** Returns a client that sees the spare's log directories through a filter. */
+  private ClusterClient client(
+      BalanceSite cluster, UnaryOperator<DescribeLogDirs.Response.Result> filter) {
+    Machine spare = cluster.spares.get(0);
+    return closer.add(
+        new ClusterClient(
+            () -> List.of(new HostPort("localhost", 0)),
+            (address, id) ->
+                new KafkaSender() {
+                  private final KafkaSender real =
+                      spare.broker().logCluster().client(id < 0 ? spare.id : id, "operator");
+
+                  @Override
+                  @SuppressWarnings("unchecked") // The result keeps its type.
+                  public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
+                    return real.send(
+                        call.map(
+                            result ->
+                                id == spare.id && result instanceof DescribeLogDirs.Response dirs
+                                    ? (T)
+                                        new DescribeLogDirs.Response(
+                                            0,
+                                            dirs.errorCode(),
+                                            dirs.results().stream().map(filter).toList())
+                                    : result));
+                  }
+
+                  @Override
+                  public void close() {
+                    real.close();
+                  }
+                }));
+  }
+
+  @Test
+  void movesToATargetThatFillsAreCancelled() throws Exception {
+    BalanceSite cluster = grown(true);
+    AtomicLong free = new AtomicLong(1 << 20);
+    ClusterClient client =
+        client(
+            cluster,
+            dir ->
+                new DescribeLogDirs.Response.Result(
+                    dir.errorCode(),
+                    dir.logDir(),
+                    dir.topics(),
+                    dir.totalBytes(),
+                    free.get(),
+                    false));
+    Supplier<BalancePlan> plan =
+        () ->
+            BalancePlan.propose(
+                client,
+                BalanceState.fetch(client),
+                BalanceGoal.drain(List.of(1)),
+                PlanLimits.DEFAULT);
+    assertTrue(
+        assertThrows(PlanException.class, plan::get).getMessage().contains("more than 85% full"));
+
+    free.set(1 << 30);
+    // All records are from the last quarter of an hour.
+    plan.get()
+        .cluster()
+        .partitions()
+        .values()
+        .forEach(partition -> assertEquals(partition.bytes() / 900, partition.bytesPerSecond()));
+    Future<?> run =
+        cluster.threads.submit(
+            new BalanceRun(client, plan.get(), 1024, 60_000, notice -> {})::finish);
+    eventually(() -> assertFalse(cluster.moving().isEmpty()));
+    free.set(0);
+    String failure =
+        assertThrows(ExecutionException.class, () -> run.get(1, TimeUnit.MINUTES)).toString();
+    assertTrue(failure.contains("the disk of broker 4"), failure);
+    eventually(() -> assertEquals(Set.of(), cluster.moving()));
+    cluster.run("rebalance").expect(1, "The drain of broker 1 is running or was interrupted");
+    // Older releases of kafka-configs.sh refuse any change while a key's value is hidden.
+    assertTrue(cluster.leftovers().toString().contains(".drain.1=true"));
+    cluster.run("drain 1 --cancel").expect(0, "Cancelled the drain");
+    cluster.expectAtRest();
+    assertEquals(24, cluster.replicasOn(cluster.brokers.get(0)));
+  }
+
+  @Test
+  void cancellationKeepsANewReplicaThatStandsInForADeadOne() throws Exception {
+    BalanceSite cluster = grown(false);
+    Machine spare = cluster.spares.get(0);
+    cluster.run("drain 2 --execute " + CRAWL).awaitMoves().kill();
+    Set<TopicPartition> moving = cluster.moving();
+    cluster.brokers.get(2).kill();
+    cluster.awaitLiveBrokers();
+    new MoveThrottle(client(cluster, response -> response)).setRate(MoveThrottle.NONE);
+    for (TopicPartition partition : moving) {
+      eventually(
+          () ->
+              assertEquals(
+                  Set.of(2, 3, spare.id),
+                  Set.copyOf(cluster.placements().get(partition.partition()).isr())));
+    }
+
+    cluster.run("drain 2 --cancel").expect(0, "goes on, because its new replica is in sync");
+
+    assertEquals(moving, cluster.moving());
+    cluster.start(cluster.brokers.subList(2, 3));
+    cluster.expectAtRest();
+  }
+
+  @Test
+  void planIsRefusedOnceItsTargetHasBeenDrained() throws Exception {
+    BalanceSite cluster = grown(true);
+    ClusterClient client = client(cluster, response -> response);
+    BalancePlan plan =
+        BalancePlan.propose(
+            client, BalanceState.fetch(client), BalanceGoal.REBALANCE, PlanLimits.DEFAULT);
+    cluster.run("drain 4 --execute").expect(0, "can be switched off");
+    assertThrows(PlanException.class, () -> new BalanceRun(client, plan, 1024, 1, notice -> {}));
+    cluster.expectAtRest();
+  }
+
+  @Test
+  void drainedVoterMustKeepRunningAndStaysEmptyUntilTheDrainIsCancelled() throws Exception {
+    BalanceSite cluster = grown(true);
+    cluster.run("drain 9").expect(1, "Broker 9 is not running and has no replicas");
+    cluster.run("drain 1,2 --execute").expect(1, "the drain would leave 2 brokers");
+    cluster.run("drain 1 --check").expect(1, "Broker 1 still has 24 replicas");
+    cluster.run("drain 1 --execute").expect(0, "do not switch it off: it is a voter");
+
+    cluster.admin.createTopics(List.of(new NewTopic("later", 6, (short) 3))).all().get();
+    cluster.run("rebalance --execute").expect(0, "Broker 1 was drained");
+    cluster.run("drain 1 --check").expect(1, "Broker 1 has no replicas");
+
+    cluster.run("drain 1 --cancel").expect(0, "may get replicas again");
+    cluster.run("rebalance --execute").expect(0, COMPLETE);
+    cluster.expectEven();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void automaticBalancingWaitsForOthersAndThenFillsANewBroker(boolean kraft) throws Exception {
+    BalanceSite cluster = closer.add(new BalanceSite(root, kraft, 1));
+    cluster.configure("castellan.auto.balance.enable", "true");
+    cluster.configure("castellan.auto.balance.interval.ms", "300");
+    cluster.fill(24);
+    TrialLog log = cluster.site.log;
+    Machine third = cluster.brokers.get(2);
+    Machine spare = cluster.spares.get(0);
+    third.kill();
+    cluster.start(cluster.spares);
+    eventually(
+        () -> assertFalse(log.linesWith("is waiting. Broker " + third.id + " is down").isEmpty()));
+
+    set(
+        cluster,
+        ConfigResource.Type.TOPIC,
+        TOPIC,
+        "follower.replication.throttled.replicas",
+        "0:" + spare.id);
+    set(cluster, ConfigResource.Type.BROKER, spare.id, "follower.replication.throttled.rate", "1");
+    var target = new NewPartitionReassignment(List.of(third.id - 1, third.id, spare.id));
+    cluster
+        .admin
+        .alterPartitionReassignments(Map.of(new TopicPartition(TOPIC, 0), Optional.of(target)))
+        .all()
+        .get();
+    cluster.start(List.of(third));
+    eventually(() -> assertFalse(log.linesWith("is waiting. Another tool").isEmpty()));
+    cluster.run("rebalance --execute").expect(1, "Another tool is reassigning 1 partition");
+    cluster.run("rebalance --cancel").expect(0, "nothing to cancel");
+    assertEquals(1, cluster.moving().size());
+    assertEquals(List.of(), log.linesWith("Moving a partition"));
+
+    set(
+        cluster,
+        ConfigResource.Type.BROKER,
+        spare.id,
+        "follower.replication.throttled.rate",
+        "99000000");
+    eventually(
+        () ->
+            assertEquals(
+                1, log.linesWith("balancing of broker " + spare.id + " is complete").size()));
+    cluster.expectEven();
+    assertEquals(
+        cluster.replicasOn(spare) - 1,
+        log.linesWith("because broker " + spare.id + " has less than half").size());
+  }
+}
