@@ -14,6 +14,13 @@
   <name>Castellan: the benchmark and the soak test</name>
 
   <dependencies>
+    <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-operator</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
     <!-- The harness that starts servers, and the load clients that it runs with the jars of an Apache release. -->
     <dependency>
       <groupId>io.castellan</groupId>

@@ -116,6 +116,8 @@ enum BenchmarkPhase {
   REGISTRY(RegistryBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures the CPU time of uploads, remote reads and memory. SeaweedFS must be installed. */
   TIERED(TieredBenchmark::measure, Selection.ONLY_BY_NAME),
+  /** Measures the reassignment planner, and prints a table of its own. */
+  PLANNER(run -> PlannerBenchmark.measure(), Selection.ONLY_BY_NAME),
   /** Runs all of the scale benchmarks, which are the SCALE_ constants below. */
   SCALE(ScaleBenchmark::measureAll, Selection.ONLY_BY_NAME),
   /** Measures 10,000 and 100,000 partitions on a broker, in topics of two partitions. */
