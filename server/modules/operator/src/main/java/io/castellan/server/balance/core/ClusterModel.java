@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 
@@ -149,7 +148,7 @@ final class ClusterModel {
     }
   }
 
-  final SortedMap<Integer, Host> hosts = new TreeMap<>();
+  final Map<Integer, Host> hosts = new TreeMap<>();
 
   /** The hosts that take part in balancing. */
   final List<Host> open;

@@ -7,6 +7,7 @@ import static io.castellan.server.balance.core.ClusterModel.REPLICAS;
 import io.castellan.server.balance.core.ClusterModel.Host;
 import io.castellan.server.balance.core.ClusterModel.Item;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -51,6 +52,9 @@ final class ReplicaBalancer {
   /** The open hosts. They stay nearly sorted from one step to the next. */
   private final List<Host> byExcess;
 
+  /** The pairs of hosts between which racks or space allowed no move in the current pass. */
+  private final BitSet blocked = new BitSet();
+
   /**
    * Creates a balancer.
    *
@@ -75,6 +79,7 @@ final class ReplicaBalancer {
 
   /** Terminates because each step lowers the sum of the squared excesses. */
   private boolean even(List<Host> hosts, int d) {
+    blocked.clear();
     List<Host> uneven = new ArrayList<>(hosts);
     uneven.removeIf(host -> Math.abs(host.excess[d]) <= model.tolerance(host, d));
     Set<Host> begun = new HashSet<>();
@@ -100,7 +105,9 @@ final class ReplicaBalancer {
             .thenComparingInt(other -> other.id));
     List<Host> partners = new ArrayList<>(byExcess);
     partners.removeIf(
-        other -> (gives ? 1 : -1) * (host.excess[d] - other.excess[d]) <= minGap + ROUNDING);
+        other ->
+            (gives ? 1 : -1) * (host.excess[d] - other.excess[d]) <= minGap + ROUNDING
+                || blocked.get(gives ? pair(host, other) : pair(other, host)));
     if (!gives) {
       Collections.reverse(partners);
     }
@@ -116,6 +123,7 @@ final class ReplicaBalancer {
             .anyMatch(other -> gives ? move(host, other, d, price) : move(other, host, d, price))
         || (d != REPLICAS
             && partners.stream()
+                .filter(other -> !blocked.get(gives ? pair(host, other) : pair(other, host)))
                 .limit(MAX_SWAP_PARTNERS)
                 .anyMatch(
                     other -> gives ? swap(host, other, d, price) : swap(other, host, d, price)));
@@ -129,6 +137,7 @@ final class ReplicaBalancer {
     double[] gap = minus(source.excess, target.excess);
     double gapLength = Math.sqrt(dot(gap, gap));
     Item best = null;
+    boolean anyMovable = false;
     double bestScore = Double.NEGATIVE_INFINITY;
     // While many more moves are to follow, they make up for a rough choice.
     int candidates =
@@ -139,6 +148,7 @@ final class ReplicaBalancer {
       if (!mayMove(item, source, target)) {
         continue;
       }
+      anyMovable = true;
       double copied = copied(item, source, target);
       if (helps(item.weight, price * copied, source, target, d)) {
         int here = item.topicReplicas[source.index];
@@ -154,6 +164,7 @@ final class ReplicaBalancer {
         }
       }
     }
+    blocked.set(pair(source, target), !anyMovable);
     if (best != null) {
       best.move(source, target);
     }
@@ -198,6 +209,10 @@ final class ReplicaBalancer {
         : IntStream.range(0, MAX_SWAP_CANDIDATES)
             .mapToObj(i -> all.get(i * (all.size() - 1) / (MAX_SWAP_CANDIDATES - 1)))
             .toList();
+  }
+
+  private int pair(Host source, Host target) {
+    return source.index * model.hosts.size() + target.index;
   }
 
   private boolean mayMove(Item item, Host source, Host target) {

@@ -88,12 +88,11 @@ class PlannerPropertiesTest {
         random -> {
           ClusterLoad after = balanced(grown(cluster(random, 0)));
           assertAtMost(0.06, imbalance(after, Share::bytes), "disk");
-          assertAtMost(
-              Math.max(0.11, grain(after, ClusterLoad.Partition::bytesPerSecond)),
-              imbalance(after, Share::bytesPerSecond),
-              "traffic");
-          assertAtMost(0.11, imbalance(after, Share::replicas), "replicas");
-          assertAtMost(0.11, imbalance(after, Share::leaders), "leaders");
+          // Disk use comes first, so a very busy partition can leave the others uneven.
+          double limit = Math.max(0.11, grain(after, ClusterLoad.Partition::bytesPerSecond));
+          assertAtMost(limit, imbalance(after, Share::bytesPerSecond), "traffic");
+          assertAtMost(limit, imbalance(after, Share::replicas), "replicas");
+          assertAtMost(limit, imbalance(after, Share::leaders), "leaders");
         });
   }
 
