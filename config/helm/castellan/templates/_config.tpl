@@ -46,7 +46,7 @@ listener.name.client.ssl.client.auth: {{ .Values.tls.clientAuth }}
 listener.name.external.ssl.client.auth: {{ .Values.tls.clientAuth }}
 {{- end }}
 {{- end }}
-{{- if .Values.schemaRegistry.enabled }}
+{{- if (.Values.schemaRegistry).enabled }}
 castellan.schema.registry.listener: {{ ternary "https" "http" .Values.tls.enabled }}://:8081
 castellan.schema.registry.kafka.listener.name: CLIENT
 castellan.schema.registry.allow.anonymous: {{ empty (include "castellan.authenticatesClients" .) }}
@@ -151,7 +151,7 @@ distribution.listener.interface: 127.0.0.1
 {{- define "castellan.amqpFiles" -}}
 enabled_plugins: "[rabbitmq_management].\n"
 rabbitmq.conf: |
-  {{- range $key, $value := mergeOverwrite (deepCopy .Values.amqp.config) (include "castellan.managedAmqpConfig" . | fromYaml) }}
+  {{- range $key, $value := mergeOverwrite (deepCopy (.Values.amqp.config | default dict)) (include "castellan.managedAmqpConfig" . | fromYaml) }}
   {{ $key }} = '{{ include "castellan.configValue" $value }}'
   {{- end }}
 {{- end -}}
@@ -212,7 +212,7 @@ rabbitmq.conf: |
 - name: KAFKA_{{ $key | replace "_" "__" | replace "-" "___" | replace "." "_" | upper }}
   value: {{ include "castellan.configValue" $value | quote }}
 {{- end }}
-{{- if .Values.amqp.enabled }}
+{{- if (.Values.amqp).enabled }}
 - name: CASTELLAN_AMQP_ENABLE
   value: "true"
 - name: RABBITMQ_NODENAME

@@ -62,7 +62,7 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 
 {{/* The ports of AMQP by their names, as YAML. */}}
 {{- define "castellan.amqpPorts" -}}
-{{- if .Values.amqp.enabled -}}
+{{- if (.Values.amqp).enabled -}}
 amqp: {{ ternary 5671 5672 .Values.tls.enabled }}
 management: {{ ternary 15671 15672 .Values.tls.enabled }}
 {{- end -}}

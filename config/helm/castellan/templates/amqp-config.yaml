@@ -1,4 +1,4 @@
-{{- if .Values.amqp.enabled -}}
+{{- if (.Values.amqp).enabled -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:

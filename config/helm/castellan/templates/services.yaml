@@ -22,7 +22,7 @@ spec:
     {{- range $port, $number := include "castellan.amqpPorts" . | fromYaml }}
     - {name: tcp-{{ $port }}, port: {{ $number }}, targetPort: {{ $port }}}
     {{- end }}
-    {{- if .Values.schemaRegistry.enabled }}
+    {{- if (.Values.schemaRegistry).enabled }}
     - {name: tcp-registry, port: 8081, targetPort: registry}
     {{- end }}
 ---

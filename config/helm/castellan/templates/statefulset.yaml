@@ -40,7 +40,7 @@ spec:
       {{- if $startScript }}
       {{- $_ := set $annotations "checksum/start-script" (.Files.Get "files/start.sh" | sha256sum) }}
       {{- end }}
-      {{- if .Values.amqp.enabled }}
+      {{- if (.Values.amqp).enabled }}
       {{- $_ := set $annotations "checksum/amqp" (include "castellan.amqpFiles" . | sha256sum) }}
       {{- end }}
       {{- with $annotations }}
@@ -98,7 +98,7 @@ spec:
             {{- range $port, $number := include "castellan.amqpPorts" . | fromYaml }}
             - {name: {{ $port }}, containerPort: {{ $number }}}
             {{- end }}
-            {{- if .Values.schemaRegistry.enabled }}
+            {{- if (.Values.schemaRegistry).enabled }}
             - {name: registry, containerPort: 8081}
             {{- end }}
           # Rolling updates and the disruption budget stop the next pod when this passes, so it waits for the ISRs.
@@ -127,7 +127,7 @@ spec:
             {{- if $startScript }}
             - {name: chart, mountPath: /etc/castellan/chart, readOnly: true}
             {{- end }}
-            {{- if .Values.amqp.enabled }}
+            {{- if (.Values.amqp).enabled }}
             - {name: amqp, mountPath: /etc/rabbitmq, readOnly: true}
             {{- end }}
             {{- if $secured }}
@@ -153,7 +153,7 @@ spec:
           configMap:
             name: {{ $name }}-start
         {{- end }}
-        {{- if .Values.amqp.enabled }}
+        {{- if (.Values.amqp).enabled }}
         - name: amqp
           configMap:
             name: {{ $name }}-amqp
