@@ -1,6 +1,6 @@
 apiVersion: v2
 name: castellan
-description: One or three Castellan nodes, each a ZooKeeper server and a Kafka broker
+description: Kafka brokers with a built-in ZooKeeper ensemble or KRaft quorum
 type: application
 version: 0.4.0
 appVersion: 0.4.0

@@ -1,5 +1,12 @@
-# 1 or 3. It is also the size of the ZooKeeper ensemble or the KRaft quorum, and cannot be changed after the installation.
+# 1, 3 or 5: how many pods vote in the ZooKeeper ensemble or the KRaft quorum. It cannot be changed after the installation.
 replicaCount: 3
+# The number of pods, voters included. Each is a broker. The default is replicaCount. Before you lower it, run "castellan drain".
+brokerCount: null
+
+# Spreads the pods over the zones, and makes a pod's zone its broker.rack. Pods need the label topology.kubernetes.io/zone, which
+# Kubernetes copies from their nodes since 1.35.
+zones:
+  enabled: false
 
 image:
   # Build the image from config/docker/Dockerfile and push it to your registry.
@@ -12,7 +19,7 @@ imagePullSecrets: []
 # Keys of server.properties, such as "num.partitions: 3". Put secrets in extraEnv instead, with a secretKeyRef.
 config: {}
 
-# Makes each pod a broker and a KRaft controller, without ZooKeeper. It cannot be changed after the installation.
+# Makes the voters KRaft controllers, without ZooKeeper. It cannot be changed after the installation.
 kraft:
   enabled: false
 

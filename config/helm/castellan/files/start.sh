@@ -1,10 +1,13 @@
 #!/usr/bin/env bash
-# Completes a pod's configuration with what a manifest cannot hold: the pod's own external address, and the contents of Secrets.
+# Completes a pod's configuration with what a manifest cannot hold: the pod's role and external address, and the contents of Secrets.
 # Credentials go only into this process's environment and into /run/castellan, which is in memory.
+# The hooks of other revisions of the release call "start.sh check-drained", so its arguments must not change.
 set -euo pipefail
 shopt -s nullglob inherit_errexit
 
 readonly SECRETS=/etc/castellan
+readonly CHART=/etc/castellan/chart
+readonly CLIENT_CONFIG=/run/castellan/client.properties
 readonly KEY_STORE=/run/castellan/keystore.pem
 readonly JAAS_FILE=/run/castellan/jaas.conf
 readonly NODE_USER=castellan-node
@@ -15,11 +18,46 @@ fail() {
   exit 2
 }
 
+# Keeps a pod's metadata away from a quorum of another size, whose empty members could outvote it. The templates refuse that too, but
+# "helm template" cannot see volumes that have outlived their StatefulSet.
+check_quorum_size() {
+  local volume=/var/lib/zookeeper size=$QUORUM_SIZE
+  [ -z "${KAFKA_PROCESS_ROLES:-}" ] || volume=/var/lib/metadata
+  if [ -s $volume/quorum-size ]; then
+    size=$(<$volume/quorum-size)
+  elif [ -e $volume/data/version-2/currentEpoch ]; then
+    size=3 # Charts up to 0.3 run an ensemble of three or a standalone server, and do not write the file.
+  elif compgen -G "$volume/log/version-2/log.*" >/dev/null; then
+    size=1
+  fi
+  [ "$size" = "$QUORUM_SIZE" ] ||
+    fail "replicaCount is $QUORUM_SIZE, but the volumes of $POD_NAME were created with $size. Set replicaCount=$size, and use brokerCount to add brokers"
+  [ -s $volume/quorum-size ] || { echo "$size" >$volume/quorum-size && sync $volume/quorum-size $volume; }
+}
+
+configure_non_voter() {
+  local first_voter
+  # check_drained would not know of a pod that "kubectl scale" has added.
+  [ "${POD_NAME##*-}" -lt "$(<$CHART/broker-count)" ] ||
+    fail "pod $POD_NAME is not one of the release's $(<$CHART/broker-count) brokers. Scale the StatefulSet back, and raise brokerCount"
+  if [ -n "${KAFKA_PROCESS_ROLES:-}" ]; then
+    KAFKA_PROCESS_ROLES=broker
+    KAFKA_LISTENERS=${KAFKA_LISTENERS%,CONTROLLER:*}
+  else
+    # With a server in every pod, the Service may send ZooKeeper's clients to any pod, and a secured release opens no client port.
+    first_voter=${ZOO_SERVERS%%,*}
+    ZOO_SERVERS+=",$POD_NAME.${first_voter#*.}:2888:3888:observer::$((${POD_NAME##*-} + 1))"
+  fi
+  if [ -n "${EXTERNAL_ADDRESSES:-}" ]; then
+    EXTERNAL_ADDRESSES=$(<$CHART/external-addresses)
+    EXTERNAL_ADDRESSES=${EXTERNAL_ADDRESSES//"\$(NODE_IP)"/$NODE_IP}
+  fi
+}
+
 advertise_external_listener() {
   local addresses ordinal=${POD_NAME##*-} address host
   read -r -a addresses <<<"$EXTERNAL_ADDRESSES"
-  address=${addresses[ordinal]:-}
-  [ -n "$address" ] || fail "pod $POD_NAME is not one of the ${#addresses[@]} that the chart was installed with. Scale the StatefulSet back"
+  address=${addresses[ordinal]}
   host=${address%:*}
   [[ $host != *:* ]] || address=[$host]:${address##*:}
   export KAFKA_ADVERTISED_LISTENERS+=",EXTERNAL://$address"
@@ -105,11 +143,45 @@ configure_zookeeper_sasl() {
     "Client { $module username=\"$NODE_USER\" password=\"$password\"; };" >>"$JAAS_FILE"
 }
 
+# Prints the settings with which a tool connects to the internal listener.
+print_client_config() {
+  [ -d "$SECRETS/cluster" ] || return 0
+  printf '%s\n' sasl.mechanism=PLAIN "sasl.jaas.config=$PLAIN_MODULE username=\"$NODE_USER\" password=\"$(node_password kafka)\";"
+  if [ -d "$SECRETS/tls" ]; then
+    printf '%s\n' security.protocol=SASL_SSL ssl.truststore.type=PEM "ssl.truststore.location=$SECRETS/tls/ca.crt"
+  else
+    echo security.protocol=SASL_PLAINTEXT
+  fi
+}
+
+# check_drained BROKER_COUNT BOOTSTRAP_SERVERS: fails unless the brokers that the new count removes are empty.
+check_drained() {
+  local removed
+  mapfile -t removed < <(seq "$1" $(($(<$CHART/broker-count) - 1)))
+  [ ${#removed[@]} -gt 0 ] || return 0 # An upgrade must be able to repair a cluster that is down.
+  print_client_config >$CLIENT_CONFIG
+  castellan drain "${removed[@]}" --check --bootstrap-server "$2" --command-config $CLIENT_CONFIG ||
+    fail "brokerCount=$1 would remove brokers that may have replicas. Run \"castellan drain ${removed[*]} --execute\" first, or set brokerCount=$(<$CHART/broker-count)"
+}
+
+if [ "${1:-}" = check-drained ]; then
+  check_drained "$2" "$3"
+  exit
+fi
+
+# During an upgrade from a chart up to 0.3, a pod that has not been replaced yet may restart with this script and without the variable.
+if [ -n "${QUORUM_SIZE:-}" ]; then
+  [ "${POD_NAME##*-}" -lt "$QUORUM_SIZE" ] || configure_non_voter
+  check_quorum_size
+fi
+[[ ! -v POD_ZONE || -n $POD_ZONE ]] ||
+  fail "zones.enabled is true, but pod $POD_NAME has no label topology.kubernetes.io/zone. Kubernetes copies it from the node since 1.35. Set zones.enabled=false"
 [ -z "${EXTERNAL_ADDRESSES:-}" ] || advertise_external_listener
 [ ! -d "$SECRETS/tls" ] || configure_tls
 if [ -d "$SECRETS/cluster" ]; then
   [ -s "$SECRETS/cluster/password" ] || fail "the Secret in clusterSecret has no password. Add the key \"password\" with a long random value"
   : >"$JAAS_FILE"
+  print_client_config >$CLIENT_CONFIG
   configure_kafka_sasl
   if [ -n "${KAFKA_PROCESS_ROLES:-}" ]; then configure_controller_sasl; else configure_zookeeper_sasl; fi
   export CASTELLAN_OPTS="-Djava.security.auth.login.config=$JAAS_FILE ${CASTELLAN_OPTS:-}"

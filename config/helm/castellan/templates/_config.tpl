@@ -29,6 +29,9 @@ listeners: CLIENT://:9092,INTERNAL://:9093{{ if $external }},EXTERNAL://:9094{{ 
 advertised.listeners: CLIENT://{{ $host }}:9092,INTERNAL://{{ $host }}:9093
 listener.security.protocol.map: CLIENT:{{ $client }},INTERNAL:{{ $internal }}{{ if $external }},EXTERNAL:{{ $client }}{{ end }}{{ if $kraft }},CONTROLLER:{{ $internal }}{{ end }}
 inter.broker.listener.name: INTERNAL
+{{- if (.Values.zones).enabled }}
+broker.rack: $(POD_ZONE)
+{{- end }}
 {{- if $secured }}
 sasl.mechanism.inter.broker.protocol: PLAIN
 listener.name.internal.sasl.enabled.mechanisms: PLAIN
@@ -62,7 +65,7 @@ super.users: {{ prepend .Values.acls.superUsers "User:castellan-node" | join ";"
 
 {{/* The broker keys that "config" may override. */}}
 {{- define "castellan.defaultBrokerConfig" -}}
-{{- $replicas := int .Values.replicaCount -}}
+{{- $replicas := min .Values.replicaCount 3 -}}
 {{- $minIsr := min $replicas 2 -}}
 default.replication.factor: {{ $replicas }}
 min.insync.replicas: {{ $minIsr }}
@@ -76,12 +79,12 @@ share.coordinator.state.topic.min.isr: {{ $minIsr }}
 {{/* The zoo.cfg keys that follow from the chart's values, as YAML. "zookeeper.config" cannot set them. */}}
 {{- define "castellan.managedZooKeeperConfig" -}}
 {{- $port := include "castellan.zookeeperPort" . -}}
-{{- $ensemble := gt (int .Values.replicaCount) 1 -}}
 clientPort: 2181
-{{- if $ensemble }}
+# These two let servers that the voters do not list follow without a vote. Only a super user could run a reconfig.
+reconfigEnabled: true
+standaloneEnabled: false
 # A new pod's DNS name may still resolve to the address of its predecessor, which it cannot bind.
 quorumListenOnAllIPs: true
-{{- end }}
 {{- if include "castellan.secured" . }}
 # Whoever can write to ZooKeeper, or join its ensemble, controls Kafka's users and ACLs.
 admin.enableServer: false
@@ -100,7 +103,6 @@ ssl.trustStore.type: PEM
 ssl.clientAuth: none
 client.certReload: true
 {{- end }}
-{{- if $ensemble }}
 quorum.auth.enableSasl: true
 quorum.auth.serverRequireSasl: true
 quorum.auth.learnerRequireSasl: true
@@ -112,7 +114,6 @@ ssl.quorum.trustStore.location: /etc/castellan/tls/ca.crt
 ssl.quorum.trustStore.type: PEM
 # SASL authenticates the members. A certificate would not: one CA often signs for the whole Kubernetes cluster.
 ssl.quorum.clientAuth: none
-{{- end }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -156,24 +157,27 @@ rabbitmq.conf: |
   {{- end }}
 {{- end -}}
 
-{{/* The container's environment. Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}
+{{/* A voter's environment, which start.sh adapts for the other pods. Kubernetes expands $(NAME) in a value, and reads $$ as $. */}}
 {{- define "castellan.env" -}}
 - name: POD_NAME
   valueFrom:
     fieldRef:
       fieldPath: metadata.name
+- name: QUORUM_SIZE
+  value: {{ int .Values.replicaCount | quote }}
+{{- if (.Values.zones).enabled }}
+- name: POD_ZONE
+  valueFrom:
+    fieldRef:
+      fieldPath: metadata.labels['topology.kubernetes.io/zone']
+{{- end }}
 {{- if .Values.external.enabled }}
 - name: NODE_IP
   valueFrom:
     fieldRef:
       fieldPath: status.hostIP
-{{- $addresses := list }}
-{{- range $ordinal := until (int .Values.replicaCount) }}
-{{- $pod := list $ $ordinal }}
-{{- $addresses = append $addresses (printf "%s:%s" (include "castellan.externalHost" $pod) (include "castellan.externalPort" $pod)) }}
-{{- end }}
 - name: EXTERNAL_ADDRESSES
-  value: {{ join " " $addresses | quote }}
+  value: {{ include "castellan.externalAddresses" (list . .Values.replicaCount) | quote }}
 {{- end }}
 {{- /* A replaced pod has a new address, so DNS results must not be cached for the JVM's default of 30 s. */}}
 - name: CASTELLAN_OPTS
@@ -183,7 +187,6 @@ rabbitmq.conf: |
   value: /var/lib/zookeeper/data
 - name: ZOO_DATA_LOG_DIR
   value: /var/lib/zookeeper/log
-{{- if gt (int .Values.replicaCount) 1 }}
 {{- $servers := list }}
 {{- range $ordinal := until (int .Values.replicaCount) }}
 {{- $servers = append $servers (printf "%s-%d.%s" (include "castellan.fullname" $) $ordinal (include "castellan.podDomain" $)) }}
@@ -192,7 +195,6 @@ rabbitmq.conf: |
   value: $(POD_NAME)
 - name: ZOO_SERVERS
   value: {{ join "," $servers | quote }}
-{{- end }}
 {{- $zooKeeper := include "castellan.defaultZooKeeperConfig" . | fromYaml }}
 {{- range $key, $value := .Values.zookeeper.config }}
 {{- $_ := set $zooKeeper $key $value }}

@@ -25,6 +25,11 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{ include "castellan.fullname" . }}-headless.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
 {{- end -}}
 
+{{/* The pod template must not depend on this, or adding a broker would restart the others. */}}
+{{- define "castellan.brokerCount" -}}
+{{ .Values.brokerCount | default .Values.replicaCount | int }}
+{{- end -}}
+
 {{- define "castellan.clusterSecret" -}}
 {{ .Values.clusterSecret | default (printf "%s-cluster" (include "castellan.fullname" .)) }}
 {{- end -}}
@@ -36,10 +41,6 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 
 {{- define "castellan.authenticatesClients" -}}
 {{ if or .Values.sasl.enabled (and .Values.tls.enabled (eq .Values.tls.clientAuth "required")) }}true{{ end }}
-{{- end -}}
-
-{{- define "castellan.needsStartScript" -}}
-{{ if or (include "castellan.secured" .) .Values.external.enabled }}true{{ end }}
 {{- end -}}
 
 {{/* "helm upgrade --reuse-values" from a chart without this value leaves it unset. */}}
@@ -81,6 +82,14 @@ management: {{ ternary 15671 15672 .Values.tls.enabled }}
 {{- define "castellan.externalPort" -}}
 {{- $external := (first .).Values.external -}}
 {{- if eq $external.type "NodePort" }}{{ add $external.firstNodePort (last .) }}{{ else }}{{ int $external.port }}{{ end -}}
+{{- end -}}
+
+{{/* The external addresses of the first pods. Takes a list of the root context and their number. */}}
+{{- define "castellan.externalAddresses" -}}
+{{- range $ordinal := until (int (last .)) }}
+{{- $pod := list (first $) $ordinal }}
+{{- if $ordinal }} {{ end }}{{ include "castellan.externalHost" $pod }}:{{ include "castellan.externalPort" $pod }}
+{{- end }}
 {{- end -}}
 
 {{/* A config value as text. Helm reads numbers as floats, which toString would print as 1.073741824e+09. */}}

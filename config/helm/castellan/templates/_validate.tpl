@@ -1,8 +1,12 @@
 {{/* The rules that span several values. values.schema.json checks each value by itself. */}}
 {{- define "castellan.validate" -}}
 {{- $replicas := int .Values.replicaCount -}}
+{{- $brokers := int (include "castellan.brokerCount" .) -}}
 {{- $secured := include "castellan.secured" . -}}
 
+{{- if lt $brokers $replicas -}}
+{{- fail (printf "brokerCount is %d, but it includes the %d voters of replicaCount, which cannot be removed. Raise brokerCount" $brokers $replicas) -}}
+{{- end -}}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) -}}
 {{- fail "tls.enabled is true, but tls.existingSecret is empty. Name a Secret with tls.crt, tls.key and ca.crt" -}}
 {{- end -}}
@@ -43,14 +47,14 @@
 {{- with .Values.external -}}
 {{- if .enabled -}}
 {{- $hosts := len .hosts -}}
-{{- if and (eq .type "LoadBalancer") (ne (len (uniq .hosts)) $replicas | or (ne $hosts $replicas)) -}}
-{{- fail (printf "external.type is LoadBalancer, so external.hosts needs %d different entries: the DNS name or address of each pod's load balancer" $replicas) -}}
+{{- if and (eq .type "LoadBalancer") (ne (len (uniq .hosts)) $brokers | or (ne $hosts $brokers)) -}}
+{{- fail (printf "external.type is LoadBalancer, so external.hosts needs %d different entries: the DNS name or address of each pod's load balancer" $brokers) -}}
 {{- end -}}
-{{- if and (gt $hosts 1) (ne $hosts $replicas) -}}
-{{- fail (printf "external.hosts has %d entries, but replicaCount is %d. List one host per pod, or one for all pods" $hosts $replicas) -}}
+{{- if and (gt $hosts 1) (ne $hosts $brokers) -}}
+{{- fail (printf "external.hosts has %d entries, but there are %d pods. List one host per pod, or one for all pods" $hosts $brokers) -}}
 {{- end -}}
-{{- if and .loadBalancerIPs (ne (len .loadBalancerIPs) $replicas) -}}
-{{- fail (printf "external.loadBalancerIPs has %d entries, but replicaCount is %d. List one address per pod" (len .loadBalancerIPs) $replicas) -}}
+{{- if and .loadBalancerIPs (ne (len .loadBalancerIPs) $brokers) -}}
+{{- fail (printf "external.loadBalancerIPs has %d entries, but there are %d pods. List one address per pod" (len .loadBalancerIPs) $brokers) -}}
 {{- end -}}
 {{- if and (eq .type "NodePort") .loadBalancerSourceRanges -}}
 {{- fail "external.loadBalancerSourceRanges does not restrict a NodePort. Remove it, or set external.type=LoadBalancer" -}}
@@ -61,7 +65,7 @@
 {{- $managed := include "castellan.managedBrokerConfig" . | fromYaml -}}
 {{- range $key, $value := .Values.config -}}
 {{- if or (hasKey $managed $key) (has $key (list "log.dir" "broker.id" "node.id" "process.roles" "ssl.client.auth")) -}}
-{{- fail (printf "config sets %s, which the chart manages. Remove it, and use the tls, sasl, acls and external values" $key) -}}
+{{- fail (printf "config sets %s, which the chart manages. Remove it, and use the tls, sasl, acls, zones and external values" $key) -}}
 {{- end -}}
 {{- if regexMatch "(password|secret|secret\\.key|master\\.key|jaas\\.config|keystore\\.key)$" $key -}}
 {{- fail (printf "config sets %s, which would be readable in the pod's manifest. Set it in extraEnv with a secretKeyRef" $key) -}}
@@ -69,7 +73,7 @@
 {{- end -}}
 {{- $managed = include "castellan.managedZooKeeperConfig" . | fromYaml -}}
 {{- range $key, $value := .Values.zookeeper.config -}}
-{{- if or (hasKey $managed $key) (regexMatch "^(server\\.|dataDir$|dataLogDir$|secureClientPort|reconfigEnabled$)" $key) -}}
+{{- if or (hasKey $managed $key) (regexMatch "^(server\\.|dataDir$|dataLogDir$|secureClientPort)" $key) -}}
 {{- fail (printf "zookeeper.config sets %s, which the chart manages. Remove it" $key) -}}
 {{- end -}}
 {{- if regexMatch "(?i)(password|superDigest)$" $key -}}
@@ -86,10 +90,14 @@
 {{- if and (not $claim) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $other) -}}
 {{- fail (printf "kraft.enabled has changed, but the cluster's metadata is in the volume %s. Restore the value, or install under another name" $other) -}}
 {{- end -}}
+{{- /* The new pods would wait for the voters to admit them, and the rolling update of the voters for the new pods. */ -}}
+{{- if and $installed (gt $brokers $replicas) (not (include "castellan.kraft" .)) (not (contains "QUORUM_SIZE" (toJson $installed.spec))) -}}
+{{- fail "The installed pods are from a chart without brokerCount, and admit no further ones. Upgrade without brokerCount, wait for the rollout, and then set it" -}}
+{{- end -}}
 {{- range $labels := list (dig "spec" "selector" "matchLabels" dict $installed) (dig "metadata" "labels" dict $claim) -}}
 {{- $size := get $labels "castellan.io/ensemble-size" -}}
 {{- if and $size (ne $size (toString $replicas)) -}}
-{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose the cluster's metadata. Set replicaCount=%s, or install under another name" $replicas $name $size $size) -}}
+{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose the cluster's metadata. Set replicaCount=%s, and use brokerCount to add or remove brokers" $replicas $name $size $size) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -1,7 +1,7 @@
 {{- $name := include "castellan.fullname" . -}}
 {{- $external := .Values.external -}}
 {{- if $external.enabled }}
-{{- range $ordinal := until (int .Values.replicaCount) }}
+{{- range $ordinal := until (int (include "castellan.brokerCount" .)) }}
 {{- $pod := list $ $ordinal }}
 ---
 apiVersion: v1

@@ -1,4 +1,4 @@
-{{- if and .Values.podDisruptionBudget.enabled (gt (int .Values.replicaCount) 1) -}}
+{{- if and .Values.podDisruptionBudget.enabled (gt (int (include "castellan.brokerCount" .)) 1) -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -7,7 +7,7 @@ metadata:
   labels:
     {{- include "castellan.labels" . | nindent 4 }}
 spec:
-  # The quorum and min.insync.replicas both need two of the three pods.
+  # min.insync.replicas needs two of a partition's three replicas, and any two pods may share a partition.
   maxUnavailable: 1
   selector:
     matchLabels:

@@ -10,10 +10,6 @@ metadata:
 spec:
   selector:
     {{- include "castellan.selectorLabels" . | nindent 4 }}
-    {{- if eq (int .Values.replicaCount) 1 }}
-    # A pod added with "kubectl scale" would be a separate cluster, so it must not get clients.
-    statefulset.kubernetes.io/pod-name: {{ $name }}-0
-    {{- end }}
   ports:
     - {name: tcp-kafka, port: 9092, targetPort: kafka}
     {{- with include "castellan.zookeeperPort" . }}
@@ -48,7 +44,7 @@ spec:
     {{- end }}
     {{- if include "castellan.kraft" . }}
     - {name: tcp-controller, port: 9095, targetPort: controller}
-    {{- else if gt (int .Values.replicaCount) 1 }}
+    {{- else }}
     - {name: tcp-quorum, port: 2888, targetPort: quorum}
     - {name: tcp-election, port: 3888, targetPort: election}
     {{- end }}

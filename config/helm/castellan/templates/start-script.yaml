@@ -1,4 +1,3 @@
-{{- if include "castellan.needsStartScript" . -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,6 +6,9 @@ metadata:
   labels:
     {{- include "castellan.labels" . | nindent 4 }}
 data:
+  broker-count: {{ include "castellan.brokerCount" . | quote }}
+  {{- if .Values.external.enabled }}
+  external-addresses: {{ include "castellan.externalAddresses" (list . (include "castellan.brokerCount" .)) | quote }}
+  {{- end }}
   start.sh: |
     {{- .Files.Get "files/start.sh" | nindent 4 }}
-{{- end }}

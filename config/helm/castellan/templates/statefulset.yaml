@@ -1,7 +1,6 @@
 {{- include "castellan.validate" . -}}
 {{- $name := include "castellan.fullname" . -}}
 {{- $secured := include "castellan.secured" . -}}
-{{- $startScript := include "castellan.needsStartScript" . -}}
 {{- $metadata := include "castellan.metadataVolume" . -}}
 {{- $secrets := dict -}}
 {{- if $secured }}{{ $_ := set $secrets "cluster" (include "castellan.clusterSecret" .) }}{{ end -}}
@@ -16,7 +15,7 @@ metadata:
   labels:
     {{- include "castellan.labels" . | nindent 4 }}
 spec:
-  replicas: {{ int .Values.replicaCount }}
+  replicas: {{ include "castellan.brokerCount" . }}
   serviceName: {{ $name }}-headless
   # A pod is ready only with a quorum, so the first pod must not be ready before the second is created.
   podManagementPolicy: Parallel
@@ -37,16 +36,12 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       {{- $annotations := deepCopy .Values.podAnnotations }}
-      {{- if $startScript }}
       {{- $_ := set $annotations "checksum/start-script" (.Files.Get "files/start.sh" | sha256sum) }}
-      {{- end }}
       {{- if (.Values.amqp).enabled }}
       {{- $_ := set $annotations "checksum/amqp" (include "castellan.amqpFiles" . | sha256sum) }}
       {{- end }}
-      {{- with $annotations }}
       annotations:
-        {{- toYaml . | nindent 8 }}
-      {{- end }}
+        {{- toYaml $annotations | nindent 8 }}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -55,6 +50,27 @@ spec:
       {{- with get $.Values $key }}
       {{- dict $key . | toYaml | nindent 6 }}
       {{- end }}
+      {{- end }}
+      {{- if and (.Values.zones).enabled (not .Values.topologySpreadConstraints) }}
+      topologySpreadConstraints:
+        # An even spread of all pods could still put most voters in one zone.
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: DoNotSchedule
+          labelSelector:
+            matchExpressions:
+              - key: statefulset.kubernetes.io/pod-name
+                operator: In
+                values:
+                  {{- range until (int .Values.replicaCount) }}
+                  - {{ $name }}-{{ . }}
+                  {{- end }}
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              {{- include "castellan.selectorLabels" . | nindent 14 }}
       {{- end }}
       {{- if not .Values.affinity }}
       affinity:
@@ -73,11 +89,7 @@ spec:
         - name: castellan
           image: {{ include "castellan.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
-          {{- if $startScript }}
           args: [bash, /etc/castellan/chart/start.sh]
-          {{- else }}
-          args: [castellan, run, --from-env]
-          {{- end }}
           env:
             {{- include "castellan.env" . | nindent 12 }}
           ports:
@@ -91,7 +103,7 @@ spec:
             {{- end }}
             {{- if include "castellan.kraft" . }}
             - {name: controller, containerPort: 9095}
-            {{- else if gt (int .Values.replicaCount) 1 }}
+            {{- else }}
             - {name: quorum, containerPort: 2888}
             - {name: election, containerPort: 3888}
             {{- end }}
@@ -124,9 +136,7 @@ spec:
             - {name: data, mountPath: /var/lib/castellan}
             - {name: {{ $metadata }}, mountPath: /var/lib/{{ $metadata }}}
             - {name: tmp, mountPath: /tmp}
-            {{- if $startScript }}
             - {name: chart, mountPath: /etc/castellan/chart, readOnly: true}
-            {{- end }}
             {{- if (.Values.amqp).enabled }}
             - {name: amqp, mountPath: /etc/rabbitmq, readOnly: true}
             {{- end }}
@@ -148,11 +158,9 @@ spec:
         - name: {{ $metadata }}
           emptyDir: {}
         {{- end }}
-        {{- if $startScript }}
         - name: chart
           configMap:
             name: {{ $name }}-start
-        {{- end }}
         {{- if (.Values.amqp).enabled }}
         - name: amqp
           configMap:
