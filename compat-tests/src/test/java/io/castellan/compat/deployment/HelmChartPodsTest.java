@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.Await;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -14,6 +15,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the Helm chart by running its pods, each in its own network namespace. */
 class HelmChartPodsTest {
@@ -82,10 +86,7 @@ class HelmChartPodsTest {
             acls: {enabled: true, superUsers: [User:admin]}
             external: {enabled: true}
             """);
-    for (int ordinal = 0; ordinal < 3; ordinal++) {
-      set.start(ordinal);
-    }
-    set.awaitReady(0, 1, 2);
+    set.startAll(0, 2);
     Kcat inside = login(BROKERS, "admin", PASSWORD);
     Kcat outside = login(SimulatedContainerNetwork.HOST_ADDRESS + ":30092", "admin", PASSWORD);
     inside.produce("a");
@@ -197,10 +198,7 @@ class HelmChartPodsTest {
   @Test
   void podsFormOneAmqpCluster() throws Exception {
     SimulatedStatefulSet set = install("amqp: {enabled: true, existingSecret: user}");
-    for (int ordinal = 0; ordinal < 3; ordinal++) {
-      set.start(ordinal);
-    }
-    set.awaitReady(0, 1, 2);
+    set.startAll(0, 2);
 
     set.pod(0).exec("rabbitmqctl", "add_vhost", "shop").output();
 
@@ -220,6 +218,146 @@ class HelmChartPodsTest {
 
     assertEquals(2, pod.awaitExit());
     assertTrue(pod.log().contains("is not the unencrypted PEM key of tls.crt"), pod.log());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void growsToFiveBrokersAndShrinksOnlyAfterADrain(boolean kraft) throws Exception {
+    createCertificate();
+    writeSecret("users", "admin", PASSWORD);
+    writeSecret("nodes", "password", "secret");
+    String values =
+        """
+        kraft: {enabled: %s}
+        clusterSecret: nodes
+        tls: {enabled: true, existingSecret: certificate}
+        sasl: {enabled: true, existingSecret: users}
+        acls: {enabled: true, superUsers: [User:admin]}
+        amqp: {enabled: true, existingSecret: user}
+        schemaRegistry: {enabled: true}
+        external: {enabled: true}
+        zones: {enabled: true}
+        config: {num.partitions: 10}
+        """
+            .formatted(kraft);
+    RenderedHelmChart three = RenderedHelmChart.of(values);
+    SimulatedStatefulSet set = install(values);
+    set.startAll(0, 2);
+    Kcat client = login(SimulatedContainerNetwork.HOST_ADDRESS + ":30092", "admin", PASSWORD);
+    client.produce("a");
+    set.pod(0).exec("rabbitmqctl", "add_vhost", "shop").output();
+
+    upgrade(set, RenderedHelmChart.of(values + "brokerCount: 5"));
+    set.startAll(3, 4);
+    ExternalCommand castellan = set.pod(0).exec("castellan");
+    List<String> execute =
+        List.of(
+            "--execute",
+            "--bootstrap-server=castellan-0." + POD_DOMAIN + ":9093",
+            "--command-config=/run/castellan/client.properties");
+    castellan.with("rebalance").with(execute).output();
+    client.produce("b");
+    String grown = client.metadata().output();
+    assertTrue(grown.contains("broker 4 at 192.0.2.1:30096"), grown);
+    assertTrue(grown.matches("(?s).*isrs: [\\d,]*4.*"), grown);
+    assertTrue(set.pod(4).log().contains("broker.rack=zone-1"), set.pod(4).log());
+    assertTrue(set.pod(4).exec("rabbitmqctl", "list_vhosts").output().contains("shop"));
+
+    assertRefuses(set.startHook(three), "Broker 3 still has");
+    castellan.with("drain", "3", "4").with(execute).output();
+    upgrade(set, three);
+    set.stop(4);
+    set.stop(3);
+
+    client.produce("c");
+    assertEquals(List.of("a", "b", "c"), client.consume());
+    set.awaitReady(0, 1, 2);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, 1", "false, 3", "true, 1"})
+  void releasedChartUpgradesInPlaceAndGrows(boolean kraft, int voters) throws Exception {
+    String values = "kraft: {enabled: %s}\nreplicaCount: %d\n".formatted(kraft, voters);
+    RenderedHelmChart released = released(values);
+    SimulatedStatefulSet set = new SimulatedStatefulSet(released, network, directory);
+    set.startAll(0, voters - 1);
+    Kcat client = Kcat.of(network, "castellan-0:9092");
+    client.produce("a");
+
+    RenderedHelmChart current = RenderedHelmChart.of(values);
+    upgrade(set, current);
+    roll(set, voters);
+    upgrade(set, RenderedHelmChart.of(values + "brokerCount: " + (voters + 1)));
+    set.startAll(voters, voters);
+    roll(set, voters + 1);
+    set.awaitReady(voters);
+    Kcat.of(network, "castellan-" + voters + ":9092").produce("b");
+
+    upgrade(set, current);
+    set.stop(voters);
+    set.apply(released);
+    roll(set, voters);
+    assertEquals(List.of("a", "b"), client.consume());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void emptyPodsCannotOutvoteTheOnlyVoter(boolean kraft) throws Exception {
+    String mode = "kraft: {enabled: %s}\n".formatted(kraft);
+    RenderedHelmChart one = RenderedHelmChart.of(mode + "replicaCount: 1");
+    SimulatedStatefulSet set = new SimulatedStatefulSet(one, network, directory);
+    set.startAll(0, 0);
+    Kcat.of(network, "castellan-0:9092").produce("a");
+    set.stop(0);
+
+    assertRefuses(set.start(1), "Scale the StatefulSet back");
+    set.apply(RenderedHelmChart.of(mode + "replicaCount: 3"));
+    assertRefuses(set.start(0), "Set replicaCount=1");
+
+    upgrade(set, RenderedHelmChart.of(mode + "replicaCount: 1\nbrokerCount: 3"));
+    set.start(1);
+    set.start(2);
+    assertRefuses(set.startHook(one), "castellan drain 1 2 --execute");
+    assertFalse(set.probe(1, "readinessProbe").succeeds());
+    set.start(0);
+    set.awaitReady(0, 1, 2);
+    assertEquals(List.of("a"), Kcat.of(network, "castellan-2:9092").consume());
+  }
+
+  @Test
+  void volumeOfAReleasedSinglePodRefusesALargerEnsemble() throws Exception {
+    SimulatedStatefulSet set =
+        new SimulatedStatefulSet(released("replicaCount: 1"), network, directory);
+    set.startAll(0, 0);
+    set.stop(0);
+
+    set.apply(RenderedHelmChart.of("{}"));
+
+    assertRefuses(set.start(0), "Set replicaCount=1");
+  }
+
+  private RenderedHelmChart released(String values) {
+    return RenderedHelmChart.of(
+        RenderedHelmChart.export(ReleasedCastellanBuild.THIRD, directory), values);
+  }
+
+  private static void upgrade(SimulatedStatefulSet set, RenderedHelmChart next) throws Exception {
+    LinuxNamespaceContainer hook = set.startHook(next);
+    assertEquals(0, hook.awaitExit(), hook::log);
+    set.apply(next);
+  }
+
+  private static void roll(SimulatedStatefulSet set, int pods) throws Exception {
+    for (int ordinal = pods - 1; ordinal >= 0; ordinal--) {
+      set.stop(ordinal);
+      set.startAll(ordinal, ordinal);
+    }
+  }
+
+  private static void assertRefuses(LinuxNamespaceContainer container, String reason)
+      throws InterruptedException {
+    assertEquals(2, container.awaitExit(), container::log);
+    assertTrue(container.log().contains(reason), container::log);
   }
 
   private static ExternalCommand.Result listTopicsInZooKeeper(

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,6 +47,7 @@ class HelmChartTest {
         "{}",
         "replicaCount: 1",
         SECURED + AMQP + "external: {enabled: true}",
+        "{replicaCount: 5, brokerCount: 12, zones: {enabled: true}}",
         SECURED + KRAFT
       })
   void passesStrictLint(String values) {
@@ -61,6 +63,9 @@ class HelmChartTest {
       textBlock =
           """
           replicaCount: 2                                     | replicaCount
+          brokerCount: 0                                      | brokerCount
+          brokerCount: 2                                      | includes the 3 voters
+          {zones: {enabled: true}, config: {broker.rack: a}}  | which the chart manages
           replicas: 3                                         | replicas
           tls: {enable: true}                                 | enable
           persistence: {size: lots}                           | size
@@ -87,7 +92,7 @@ class HelmChartTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {1, 3})
+  @ValueSource(ints = {1, 3, 5})
   void serverRecognizesEveryEnvironmentVariableThatChartSets(int replicas, @TempDir Path home) {
     Map<String, String> environment =
         RenderedHelmChart.of("replicaCount: " + replicas).environment("castellan-0", "192.0.2.1");
@@ -122,7 +127,10 @@ class HelmChartTest {
 
     assertTrue(output.contains("node.id=2"), output);
     assertFalse(output.contains("unknown") || output.contains("no effect"), output);
-    String manifests = RenderedHelmChart.template(KRAFT).output();
+    String manifests =
+        RenderedHelmChart.template(KRAFT)
+            .with("-s", "templates/statefulset.yaml", "-s", "templates/services.yaml")
+            .output();
     assertTrue(manifests.contains("{name: metadata, mountPath: /var/lib/metadata}"), manifests);
     assertFalse(manifests.toLowerCase(Locale.ROOT).contains("zoo"), manifests);
   }
@@ -194,6 +202,101 @@ class HelmChartTest {
     assertEquals("true", headless.get("spec", "publishNotReadyAddresses").text());
     assertEquals(
         "1", chart.named("PodDisruptionBudget", "castellan").get("spec", "maxUnavailable").text());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", "replicaCount: 1\n", SECURED + AMQP, SECURED + KRAFT})
+  void addingBrokersRestartsNoPod(String base) {
+    String values = base + "external: {enabled: true}\nzones: {enabled: true}\n";
+    RenderedHelmChart grown = RenderedHelmChart.of(values + "brokerCount: 12");
+
+    assertEquals("12", grown.statefulSetSpec().get("replicas").text());
+    assertEquals(
+        specWithout(RenderedHelmChart.of(values), "replicas"), specWithout(grown, "replicas"));
+    assertEquals(
+        "30103",
+        grown
+            .named("Service", "castellan-11-external")
+            .get("spec", "ports")
+            .items()
+            .get(0)
+            .get("nodePort")
+            .text());
+    assertEquals(1, grown.all("PodDisruptionBudget").size());
+  }
+
+  @Test
+  void fiveVotersKeepThreeReplicas() {
+    var environment =
+        RenderedHelmChart.of(KRAFT + "replicaCount: 5\nbrokerCount: 7")
+            .environment("castellan-0", "192.0.2.1");
+
+    assertEquals("3", environment.get("KAFKA_DEFAULT_REPLICATION_FACTOR"));
+    assertEquals(
+        5, environment.getOrDefault("KAFKA_CONTROLLER_QUORUM_VOTERS", "").split(",", -1).length);
+  }
+
+  @Test
+  void anotherQuorumSizeChangesTheImmutableSelector() {
+    assertNotEquals(
+        RenderedHelmChart.of("brokerCount: 5").statefulSetSpec().get("selector"),
+        RenderedHelmChart.of("replicaCount: 5").statefulSetSpec().get("selector"));
+  }
+
+  @Test
+  void zonesAreRacksAndSpreadTheVoters() {
+    RenderedHelmChart chart = RenderedHelmChart.of("{zones: {enabled: true}, brokerCount: 6}");
+    YamlNode voters = chart.podSpec().get("topologySpreadConstraints").items().get(0);
+
+    assertEquals("zone-2", chart.environment("castellan-5", "192.0.2.1").get("KAFKA_BROKER_RACK"));
+    assertEquals(
+        List.of("castellan-0", "castellan-1", "castellan-2"),
+        voters.get("labelSelector", "matchExpressions").items().get(0).get("values").texts());
+  }
+
+  @Test
+  void drainCheckRunsWithoutLookupAndGetsNoClients() {
+    RenderedHelmChart chart = RenderedHelmChart.of("{}");
+    var labels = chart.drainCheck().get("spec", "template", "metadata", "labels").entries();
+    var selector = chart.named("Service", "castellan").get("spec", "selector").entries();
+
+    assertEquals(
+        "pre-upgrade,pre-rollback",
+        chart.drainCheck().get("metadata", "annotations", "helm.sh/hook").text());
+    assertFalse(labels.entrySet().containsAll(selector.entrySet()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", "replicaCount: 1", SECURED + "external: {enabled: true}"})
+  void secondReleaseUpgradesInPlace(String values, @TempDir Path directory) {
+    assertUpgradesInPlace(
+        RenderedHelmChart.export(ReleasedCastellanBuild.SECOND, directory), values);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"{}", KRAFT + "replicaCount: 1", SECURED + AMQP + KRAFT})
+  void thirdReleaseUpgradesInPlace(String values, @TempDir Path directory) {
+    assertUpgradesInPlace(
+        RenderedHelmChart.export(ReleasedCastellanBuild.THIRD, directory), values);
+  }
+
+  private static void assertUpgradesInPlace(Path released, String values) {
+    // With --reuse-values, the installed chart's defaults replace those of the new one.
+    Path reusing = released.resolveSibling("reusing");
+    ExternalCommand.of("cp", "-r", RenderedHelmChart.DIRECTORY.toString(), reusing.toString())
+        .output();
+    ExternalCommand.of("cp", released.resolve("values.yaml").toString(), reusing.toString())
+        .output();
+
+    var installed = specWithout(RenderedHelmChart.of(released, values), "template");
+    assertEquals(installed, specWithout(RenderedHelmChart.of(values), "template"));
+    assertEquals(installed, specWithout(RenderedHelmChart.of(reusing, values), "template"));
+  }
+
+  private static Map<String, YamlNode> specWithout(RenderedHelmChart chart, String field) {
+    Map<String, YamlNode> spec = chart.statefulSetSpec().entries();
+    spec.remove(field);
+    return spec;
   }
 
   @Test

@@ -61,7 +61,11 @@ final class LinuxNamespaceContainer {
     Await.until(
         "the root directory to change",
         TIMEOUT,
-        () -> !unshare.isAlive() || Files.exists(root().resolve("opt/castellan/docker")));
+        () ->
+            !unshare.isAlive()
+                || unshare
+                    .children()
+                    .anyMatch(init -> Files.exists(root(init).resolve("opt/castellan/docker"))));
   }
 
   /** Returns a command that runs in the container, as with {@code docker exec}. */
@@ -106,7 +110,11 @@ final class LinuxNamespaceContainer {
 
   /** Returns the container's root directory as this machine sees it. */
   Path root() {
-    return Path.of("/proc/" + init().pid() + "/root");
+    return root(init());
+  }
+
+  private static Path root(ProcessHandle process) {
+    return Path.of("/proc/" + process.pid() + "/root");
   }
 
   String log() {

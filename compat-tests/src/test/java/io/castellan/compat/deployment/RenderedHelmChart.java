@@ -1,6 +1,7 @@
 package io.castellan.compat.deployment;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.libraries.ExternalProgramRunner;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -29,13 +30,33 @@ record RenderedHelmChart(List<YamlNode> manifests) {
    * values.
    */
   static ExternalCommand template(String values) {
-    return ExternalCommand.of("helm", "template", "castellan", DIRECTORY.toString())
+    return template(DIRECTORY, values);
+  }
+
+  private static ExternalCommand template(Path chart, String values) {
+    return ExternalCommand.of("helm", "template", "castellan", chart.toString())
         .with("--namespace", "streams", "--values", "-")
         .withInput(values);
   }
 
   static RenderedHelmChart of(String values) {
-    return new RenderedHelmChart(YamlNode.parseAll(template(values).output()));
+    return of(DIRECTORY, values);
+  }
+
+  static RenderedHelmChart of(Path chart, String values) {
+    return new RenderedHelmChart(YamlNode.parseAll(template(chart, values).output()));
+  }
+
+  /** Exports a release's chart from the Git history into a directory, and returns its path. */
+  static Path export(ReleasedCastellanBuild release, Path directory) {
+    String archive = directory.resolve("chart.tar").toString();
+    ExternalProgramRunner.assumeInstalled(
+        ExternalCommand.of("git", "-C", DIRECTORY.toString(), "archive", "--prefix=released/")
+            .with("-o", archive, release.commit())
+            .succeeds(),
+        "commit " + release.commit() + " is not available");
+    ExternalCommand.of("tar", "-xf", archive, "-C", directory.toString()).output();
+    return directory.resolve("released");
   }
 
   List<YamlNode> all(String kind) {
@@ -57,16 +78,29 @@ record RenderedHelmChart(List<YamlNode> manifests) {
     return statefulSetSpec().get("template", "spec");
   }
 
+  YamlNode drainCheck() {
+    return named("Job", "castellan-is-drained");
+  }
+
   YamlNode container() {
     return podSpec().get("containers").items().get(0);
   }
 
   /**
    * Returns a pod's environment variables, with Kubernetes {@code fieldRef} and {@code $(NAME)}
-   * references resolved. A key of a Secret has its own name as its value.
+   * references resolved. A key of a Secret has its own name as its value. The pods take turns in
+   * three zones.
    */
   Map<String, String> environment(String podName, String nodeAddress) {
-    Map<String, String> fields = Map.of("metadata.name", podName, "status.hostIP", nodeAddress);
+    int ordinal = Integer.parseInt(podName.substring(podName.lastIndexOf('-') + 1));
+    Map<String, String> fields =
+        Map.of(
+            "metadata.name",
+            podName,
+            "status.hostIP",
+            nodeAddress,
+            "metadata.labels['topology.kubernetes.io/zone']",
+            "zone-" + ordinal % 3);
     Map<String, String> environment = new LinkedHashMap<>();
     for (YamlNode variable : container().get("env").items()) {
       YamlNode field = variable.get("valueFrom", "fieldRef", "fieldPath");

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.stream.IntStream;
 
 /**
  * Simulates Kubernetes (the kubelet, DNS and kube-proxy) for the Helm chart's StatefulSet. It runs
@@ -17,10 +18,10 @@ import java.util.Objects;
 final class SimulatedStatefulSet {
   static final String POD_DOMAIN = "castellan-headless.streams.svc.cluster.local";
 
-  private final RenderedHelmChart chart;
   private final SimulatedContainerNetwork network;
   private final Path directory;
   private final Map<Integer, LinuxNamespaceContainer> pods = new HashMap<>();
+  private RenderedHelmChart chart;
 
   /**
    * Creates a simulated StatefulSet. Each pre-existing Kubernetes Secret that the Helm chart refers
@@ -31,10 +32,18 @@ final class SimulatedStatefulSet {
     this.chart = chart;
     this.network = network;
     this.directory = directory;
+    apply(chart);
+  }
+
+  /**
+   * Replaces the manifests, without hooks. Running pods see the new ConfigMaps and keep running.
+   */
+  void apply(RenderedHelmChart next) throws IOException {
+    chart = next;
     for (String kind : List.of("ConfigMap", "Secret")) {
       for (YamlNode manifest : chart.all(kind)) {
         Path files = directory.resolve(manifest.get("metadata", "name").text());
-        Files.createDirectory(files);
+        Files.createDirectories(files);
         for (Map.Entry<String, YamlNode> entry : manifest.get("data").entries().entrySet()) {
           Path file = files.resolve(entry.getKey());
           if (kind.equals("Secret")) {
@@ -57,19 +66,30 @@ final class SimulatedStatefulSet {
         new DockerRunOptions(MountedCastellanDockerImage.get(), directory, name);
     spec.names.add(name + "." + POD_DOMAIN);
     spec.environment.putAll(chart.environment(name, SimulatedContainerNetwork.HOST_ADDRESS));
-    spec.command = chart.container().get("args").texts();
-    YamlNode security = chart.podSpec().get("securityContext");
-    spec.user = security.get("runAsUser").text() + ":" + security.get("runAsGroup").text();
-    spec.readOnlyRoot =
-        Boolean.parseBoolean(
-            chart.container().get("securityContext", "readOnlyRootFilesystem").text());
-    for (YamlNode mount : chart.container().get("volumeMounts").items()) {
-      mountVolume(spec, mount.get("name").text(), mount.get("mountPath").text());
-    }
-    LinuxNamespaceContainer pod = new LinuxNamespaceContainer(spec, network);
+    LinuxNamespaceContainer pod = run(chart.podSpec(), spec);
     pods.put(ordinal, pod);
     publishNodePorts(name);
     return pod;
+  }
+
+  /** Starts the pods from {@code first} to {@code last}, and waits until they are ready. */
+  void startAll(int first, int last) throws IOException {
+    for (int ordinal = first; ordinal <= last; ordinal++) {
+      start(ordinal);
+    }
+    awaitReady(IntStream.rangeClosed(first, last).toArray());
+  }
+
+  void stop(int ordinal) throws InterruptedException {
+    pod(ordinal).terminate();
+    pod(ordinal).awaitExit();
+  }
+
+  /** Starts the hook that precedes an upgrade or a rollback to {@code next}. */
+  LinuxNamespaceContainer startHook(RenderedHelmChart next) throws IOException {
+    return run(
+        next.drainCheck().get("spec", "template", "spec"),
+        new DockerRunOptions(MountedCastellanDockerImage.get(), directory, "hook"));
   }
 
   LinuxNamespaceContainer pod(int ordinal) {
@@ -87,19 +107,35 @@ final class SimulatedStatefulSet {
     }
   }
 
-  private void mountVolume(DockerRunOptions spec, String name, String path) throws IOException {
-    YamlNode volume = withName(chart.podSpec().get("volumes"), name);
+  private LinuxNamespaceContainer run(YamlNode podSpec, DockerRunOptions spec) throws IOException {
+    YamlNode container = podSpec.get("containers").items().get(0);
+    spec.command = container.get("args").texts();
+    YamlNode security = podSpec.get("securityContext");
+    spec.user = security.get("runAsUser").text() + ":" + security.get("runAsGroup").text();
+    spec.readOnlyRoot =
+        Boolean.parseBoolean(container.get("securityContext", "readOnlyRootFilesystem").text());
+    for (YamlNode mount : container.get("volumeMounts").items()) {
+      mountVolume(podSpec, spec, mount.get("name").text(), mount.get("mountPath").text());
+    }
+    return new LinuxNamespaceContainer(spec, network);
+  }
+
+  private void mountVolume(YamlNode podSpec, DockerRunOptions spec, String name, String path)
+      throws IOException {
+    YamlNode volume = withName(podSpec.get("volumes"), name);
     if (volume.get("emptyDir").exists()) {
       spec.addEmptyDirectory(path);
     } else if (volume.get("secret").exists()) {
       spec.mount(directory.resolve(volume.get("secret", "secretName").text()), path, true);
     } else if (volume.get("configMap").exists()) {
-      spec.mount(directory.resolve(volume.get("configMap", "name").text()), path, true);
+      Path files = directory.resolve(volume.get("configMap", "name").text());
+      boolean optional = volume.get("configMap", "optional").exists();
+      spec.mount(optional ? Files.createDirectories(files) : files, path, true);
     } else {
       // Simulate a persistent volume claim with a new directory that is owned by root and by the
       // pod's fsGroup.
       Path claim = spec.directory.resolve("claim-" + name);
-      String group = chart.podSpec().get("securityContext", "fsGroup").text();
+      String group = podSpec.get("securityContext", "fsGroup").text();
       ExternalCommand.of("install", "-d", "-g", group, "-m", "2775")
           .with(claim.toString(), claim.resolve("lost+found").toString())
           .output();
