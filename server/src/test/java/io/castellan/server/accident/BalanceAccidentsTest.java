@@ -281,6 +281,8 @@ class BalanceAccidentsTest {
 
     assertEquals(moving, cluster.moving());
     cluster.start(cluster.brokers.subList(2, 3));
+    // The broker's throttle rate could not be removed while it was down.
+    cluster.run("drain 2 --cancel").expect(0, "nothing to cancel");
     cluster.expectAtRest();
   }
 

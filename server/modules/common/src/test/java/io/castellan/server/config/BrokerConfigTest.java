@@ -103,12 +103,12 @@ class BrokerConfigTest {
     secured.put("zookeeper.ssl.client.enable", "true");
     List<String> mismatches = new ArrayList<>();
     for (ConfigKey key : ConfigTable.broker().keys()) {
-      // The node reads the keys for AMQP, the schema registry and a standalone controller (see
-      // StorageToolTest), not the broker. The running broker follows metric.reporters, which
-      // CruiseControlReporterTest covers.
+      // The node reads the keys for AMQP, automatic balancing, the schema registry and a standalone
+      // controller (see StorageToolTest), not the broker. The running broker follows
+      // metric.reporters, which CruiseControlReporterTest covers.
       if (!UNSUPPORTED_KEYS.contains(key.name())
           && !key.name().equals("metric.reporters")
-          && !key.name().matches("castellan\\.(amqp|schema|standalone)\\..*")) {
+          && !key.name().matches("castellan\\.(amqp|auto\\.balance|schema|standalone)\\..*")) {
         boolean isZkTlsKey =
             key.name().startsWith("zookeeper.ssl.") && !key.name().endsWith("client.enable");
         Map<String, String> setting =
