@@ -220,15 +220,14 @@ class HelmChartPodsTest {
     assertTrue(pod.log().contains("is not the unencrypted PEM key of tls.crt"), pod.log());
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void growsToFiveBrokersAndShrinksOnlyAfterADrain(boolean kraft) throws Exception {
+  @Test
+  void growsToFiveBrokersAndShrinksOnlyAfterADrain() throws Exception {
     createCertificate();
     writeSecret("users", "admin", PASSWORD);
     writeSecret("nodes", "password", "secret");
     String values =
         """
-        kraft: {enabled: %s}
+        kraft: {enabled: true}
         clusterSecret: nodes
         tls: {enabled: true, existingSecret: certificate}
         sasl: {enabled: true, existingSecret: users}
@@ -238,8 +237,7 @@ class HelmChartPodsTest {
         external: {enabled: true}
         zones: {enabled: true}
         config: {num.partitions: 10}
-        """
-            .formatted(kraft);
+        """;
     RenderedHelmChart three = RenderedHelmChart.of(values);
     SimulatedStatefulSet set = install(values);
     set.startAll(0, 2);
@@ -276,7 +274,7 @@ class HelmChartPodsTest {
 
   @ParameterizedTest
   @CsvSource({"false, 1", "false, 3", "true, 1"})
-  void releasedChartUpgradesInPlaceAndGrows(boolean kraft, int voters) throws Exception {
+  void releasedChartUpgradesInPlaceAndRollsBack(boolean kraft, int voters) throws Exception {
     String values = "kraft: {enabled: %s}\nreplicaCount: %d\n".formatted(kraft, voters);
     RenderedHelmChart released = released(values);
     SimulatedStatefulSet set = new SimulatedStatefulSet(released, network, directory);
@@ -287,14 +285,18 @@ class HelmChartPodsTest {
     RenderedHelmChart current = RenderedHelmChart.of(values);
     upgrade(set, current);
     roll(set, voters);
-    upgrade(set, RenderedHelmChart.of(values + "brokerCount: " + (voters + 1)));
-    set.startAll(voters, voters);
-    roll(set, voters + 1);
-    set.awaitReady(voters);
-    Kcat.of(network, "castellan-" + voters + ":9092").produce("b");
+    if (kraft) {
+      upgrade(set, RenderedHelmChart.of(values + "brokerCount: " + (voters + 1)));
+      set.startAll(voters, voters);
+      roll(set, voters + 1);
+      set.awaitReady(voters);
+      Kcat.of(network, "castellan-" + voters + ":9092").produce("b");
 
-    upgrade(set, current);
-    set.stop(voters);
+      upgrade(set, current);
+      set.stop(voters);
+    } else {
+      client.produce("b");
+    }
     set.apply(released);
     roll(set, voters);
     assertEquals(List.of("a", "b"), client.consume());
@@ -314,6 +316,9 @@ class HelmChartPodsTest {
     set.apply(RenderedHelmChart.of(mode + "replicaCount: 3"));
     assertRefuses(set.start(0), "Set replicaCount=1");
 
+    if (!kraft) {
+      return;
+    }
     upgrade(set, RenderedHelmChart.of(mode + "replicaCount: 1\nbrokerCount: 3"));
     set.start(1);
     set.start(2);

@@ -47,7 +47,8 @@ class HelmChartTest {
         "{}",
         "replicaCount: 1",
         SECURED + AMQP + "external: {enabled: true}",
-        "{replicaCount: 5, brokerCount: 12, zones: {enabled: true}}",
+        "{replicaCount: 5, zones: {enabled: true}}",
+        KRAFT + "brokerCount: 12",
         SECURED + KRAFT
       })
   void passesStrictLint(String values) {
@@ -64,6 +65,7 @@ class HelmChartTest {
           """
           replicaCount: 2                                     | replicaCount
           brokerCount: 0                                      | brokerCount
+          brokerCount: 4                                      | kraft.enabled=true
           brokerCount: 2                                      | includes the 3 voters
           {zones: {enabled: true}, config: {broker.rack: a}}  | which the chart manages
           replicas: 3                                         | replicas
@@ -205,9 +207,9 @@ class HelmChartTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "replicaCount: 1\n", SECURED + AMQP, SECURED + KRAFT})
+  @ValueSource(strings = {"", "replicaCount: 1\n", SECURED + AMQP})
   void addingBrokersRestartsNoPod(String base) {
-    String values = base + "external: {enabled: true}\nzones: {enabled: true}\n";
+    String values = KRAFT + base + "external: {enabled: true}\nzones: {enabled: true}\n";
     RenderedHelmChart grown = RenderedHelmChart.of(values + "brokerCount: 12");
 
     assertEquals("12", grown.statefulSetSpec().get("replicas").text());
@@ -239,13 +241,14 @@ class HelmChartTest {
   @Test
   void anotherQuorumSizeChangesTheImmutableSelector() {
     assertNotEquals(
-        RenderedHelmChart.of("brokerCount: 5").statefulSetSpec().get("selector"),
-        RenderedHelmChart.of("replicaCount: 5").statefulSetSpec().get("selector"));
+        RenderedHelmChart.of(KRAFT + "brokerCount: 5").statefulSetSpec().get("selector"),
+        RenderedHelmChart.of(KRAFT + "replicaCount: 5").statefulSetSpec().get("selector"));
   }
 
   @Test
   void zonesAreRacksAndSpreadTheVoters() {
-    RenderedHelmChart chart = RenderedHelmChart.of("{zones: {enabled: true}, brokerCount: 6}");
+    RenderedHelmChart chart =
+        RenderedHelmChart.of(KRAFT + "zones: {enabled: true}\nbrokerCount: 6");
     YamlNode voters = chart.podSpec().get("topologySpreadConstraints").items().get(0);
 
     assertEquals("zone-2", chart.environment("castellan-5", "192.0.2.1").get("KAFKA_BROKER_RACK"));
