@@ -10,7 +10,7 @@
 !{boolean copies = !resizes || model.replicasToCopy() > 0;}
 @template.layout(page = page, title = title, content = @`
   <header class="page-header"><div><a class="breadcrumb" href="${page.link(resizes ? UrlBuilder.path("topics", input.topic()) : "/brokers/reassignments")}">${resizes ? input.topic() : "Reassignment"}</a><h1>${title}</h1></div></header>
-  @template.components.warnings(model.warnings())
+  @for(String warning : model.warnings())<div class="alert warning" role="status">${warning}</div>@endfor
   @if(model.leaderlessPartitions() > 0)
     <div class="alert warning" role="status">The plan leaves out ${count(model.leaderlessPartitions(), "partition")} without a leader to copy from. Start a broker that has an in-sync replica first.</div>
   @endif
