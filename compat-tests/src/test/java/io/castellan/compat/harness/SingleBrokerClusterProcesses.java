@@ -7,6 +7,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ForkJoinPool;
 
 /**
  * A ZooKeeper server and a single broker: two Apache processes, or one Castellan process.
@@ -34,25 +36,43 @@ public record SingleBrokerClusterProcesses(
   /** Starts Apache ZooKeeper 3.9.6 and the given Apache Kafka release. */
   public static SingleBrokerClusterProcesses apache(
       ApacheRelease kafka, Path directory, List<String> brokerLines) {
-    return apache(
-        kafka,
-        directory,
-        brokerLines,
-        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
-        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+    return apache(kafka, directory, brokerLines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+  }
+
+  /** Starts the Apache servers with the given JVM options for the broker. */
+  public static SingleBrokerClusterProcesses apache(
+      ApacheRelease kafka, Path directory, List<String> brokerLines, List<String> jvm) {
+    return startApache(
+        kafka, directory, brokerLines, JavaCommandBuilder.LIGHTWEIGHT_OPTIONS, jvm, Runnable::run);
   }
 
   /**
-   * Starts the Apache servers with the given JVM options. They start in parallel, and the broker
-   * retries until ZooKeeper is up. In {@link MetadataMode KRaft mode}, starts Apache Kafka alone,
-   * and 3.9 in place of an older release, because it has both KRaft and the old protocol versions.
+   * Starts the Apache servers with the given JVM options, in parallel for the shortest start time.
    */
-  public static SingleBrokerClusterProcesses apache(
-      ApacheRelease kafkaRelease,
+  public static SingleBrokerClusterProcesses apacheInParallel(
+      ApacheRelease kafka,
       Path directory,
       List<String> brokerLines,
       List<String> zooKeeperJvm,
       List<String> kafkaJvm) {
+    return startApache(
+        kafka, directory, brokerLines, zooKeeperJvm, kafkaJvm, ForkJoinPool.commonPool());
+  }
+
+  /**
+   * Tests start ZooKeeper first. It neither serves nor closes a connection that it accepts just
+   * before it creates its database, and the broker gives up after one such attempt.
+   *
+   * <p>In {@link MetadataMode KRaft mode}, starts Apache Kafka alone, and 3.9 in place of an older
+   * release, because it has both KRaft and the old protocol versions.
+   */
+  private static SingleBrokerClusterProcesses startApache(
+      ApacheRelease kafkaRelease,
+      Path directory,
+      List<String> brokerLines,
+      List<String> zooKeeperJvm,
+      List<String> kafkaJvm,
+      Executor zooKeeperStarter) {
     int zooKeeperPort = PortAllocator.free();
     int kafkaPort = PortAllocator.free();
     if (MetadataMode.isKraft()) {
@@ -77,7 +97,8 @@ public record SingleBrokerClusterProcesses(
                     subdirectory(directory, "zookeeper"),
                     zooKeeperPort,
                     List.of(),
-                    zooKeeperJvm));
+                    zooKeeperJvm),
+            zooKeeperStarter);
     try {
       ServerProcess kafka =
           ApacheServerLauncher.kafka(
@@ -127,7 +148,8 @@ public record SingleBrokerClusterProcesses(
   public static SingleBrokerClusterProcesses castellan(
       Path directory, List<String> brokerLines, List<String> jvm) {
     if (CastellanProcessLauncher.USE_APACHE && MetadataMode.isZooKeeper()) {
-      return apache(ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm);
+      return startApache(
+          ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm, Runnable::run);
     }
     int zooKeeperPort = PortAllocator.free();
     int kafkaPort = PortAllocator.free();

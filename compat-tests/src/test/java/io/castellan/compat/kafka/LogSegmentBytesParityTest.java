@@ -81,11 +81,7 @@ class LogSegmentBytesParityTest {
     List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
     jvm.addAll(List.of("-cp", codecs));
     return SingleBrokerClusterProcesses.apache(
-        ApacheRelease.KAFKA_3_4_1,
-        directory,
-        brokerLines,
-        JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
-        jvm);
+        ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm);
   }
 
   private static SortedMap<String, byte[]> write(

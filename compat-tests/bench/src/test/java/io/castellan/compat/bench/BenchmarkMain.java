@@ -125,7 +125,7 @@ public final class BenchmarkMain {
   }
 
   static SingleBrokerClusterProcesses startApache(Path directory) {
-    return SingleBrokerClusterProcesses.apache(
+    return SingleBrokerClusterProcesses.apacheInParallel(
         ApacheRelease.KAFKA_3_4_1, directory, List.of(), ZOOKEEPER_JVM, KAFKA_JVM);
   }
 

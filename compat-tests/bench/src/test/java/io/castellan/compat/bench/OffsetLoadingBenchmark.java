@@ -57,7 +57,7 @@ final class OffsetLoadingBenchmark {
   }
 
   private static SingleBrokerClusterProcesses startApache(Path directory) {
-    return SingleBrokerClusterProcesses.apache(
+    return SingleBrokerClusterProcesses.apacheInParallel(
         ApacheRelease.KAFKA_3_4_1,
         directory,
         CLEANER_DISABLED,
