@@ -1,6 +1,6 @@
 package io.castellan.compat.tier;
 
-import static io.castellan.server.kafka.tier.store.UploadThrottle.NONE;
+import static io.castellan.server.objectstore.UploadThrottle.NONE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -12,9 +12,9 @@ import io.castellan.compat.harness.S3FaultProxy;
 import io.castellan.compat.harness.S3FaultProxy.Fault;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.server.kafka.tier.backend.StorageBackend;
-import io.castellan.server.kafka.tier.store.MissingObjectException;
-import io.castellan.server.kafka.tier.store.ObjectStore;
-import io.castellan.server.kafka.tier.store.UploadThrottle;
+import io.castellan.server.objectstore.MissingObjectException;
+import io.castellan.server.objectstore.ObjectStore;
+import io.castellan.server.objectstore.UploadThrottle;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;

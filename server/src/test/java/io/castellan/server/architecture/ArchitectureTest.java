@@ -213,6 +213,7 @@ class ArchitectureTest {
                         "server.lifecycle",
                         "server.logging",
                         "server.metrics",
+                        "server.objectstore",
                         "server.net",
                         "server.storage",
                         "server.tls",

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.tier;
 
 import io.castellan.server.config.Settings;
 import io.castellan.server.kafka.replication.fetcher.ReplicationRate;
-import io.castellan.server.kafka.tier.store.UploadThrottle;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.objectstore.UploadThrottle;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.concurrent.CountDownLatch;

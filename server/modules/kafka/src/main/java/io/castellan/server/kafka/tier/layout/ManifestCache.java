@@ -2,7 +2,7 @@ package io.castellan.server.kafka.tier.layout;
 
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
-import io.castellan.server.kafka.tier.store.ObjectStore;
+import io.castellan.server.objectstore.ObjectStore;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.util.HashMap;

@@ -3,7 +3,7 @@ package io.castellan.server.kafka.tier.layout;
 import com.github.luben.zstd.Zstd;
 import com.github.luben.zstd.ZstdException;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
-import io.castellan.server.kafka.tier.store.ObjectStore;
+import io.castellan.server.objectstore.ObjectStore;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -2,8 +2,8 @@ package io.castellan.server.kafka.tier.s3;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.server.kafka.tier.store.StoreConfig;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.StringReader;

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.tier.s3;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.kafka.tier.store.StoreConfig;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;

@@ -1,11 +1,11 @@
 package io.castellan.server.kafka.tier.s3;
 
-import static io.castellan.server.kafka.tier.store.StoreConfig.fullName;
+import static io.castellan.server.objectstore.StoreConfig.fullName;
 
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HttpUrl;
-import io.castellan.server.kafka.tier.store.StoreConfig;
 import io.castellan.server.lane.Clock;
+import io.castellan.server.objectstore.StoreConfig;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;

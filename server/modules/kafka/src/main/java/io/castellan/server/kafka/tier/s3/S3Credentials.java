@@ -1,12 +1,12 @@
 package io.castellan.server.kafka.tier.s3;
 
-import static io.castellan.server.kafka.tier.store.StoreConfig.fullName;
+import static io.castellan.server.objectstore.StoreConfig.fullName;
 import static java.util.Objects.requireNonNullElse;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafka.tier.store.StoreConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lifecycle.EmbeddedModeFlag;
+import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;

@@ -2,7 +2,7 @@ package io.castellan.server.kafka.tier.s3;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.castellan.server.kafka.tier.store.StoreConfig;
+import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.net.UnknownHostException;
 import java.security.cert.CertificateException;

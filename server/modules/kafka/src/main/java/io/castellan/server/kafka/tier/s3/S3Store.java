@@ -2,9 +2,9 @@ package io.castellan.server.kafka.tier.s3;
 
 import static java.util.Objects.requireNonNullElse;
 
-import io.castellan.server.kafka.tier.store.MissingObjectException;
-import io.castellan.server.kafka.tier.store.ObjectStore;
-import io.castellan.server.kafka.tier.store.UploadThrottle;
+import io.castellan.server.objectstore.MissingObjectException;
+import io.castellan.server.objectstore.ObjectStore;
+import io.castellan.server.objectstore.UploadThrottle;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.tier.s3;
 
-import io.castellan.server.kafka.tier.store.UploadThrottle;
+import io.castellan.server.objectstore.UploadThrottle;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.ConfigException;
-import io.castellan.server.kafka.tier.store.ObjectStore;
+import io.castellan.server.objectstore.ObjectStore;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Path;

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.tier.layout;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
-import io.castellan.server.kafka.tier.store.DirectoryStore;
-import io.castellan.server.kafka.tier.store.ObjectStore;
+import io.castellan.server.objectstore.DirectoryStore;
+import io.castellan.server.objectstore.ObjectStore;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.InvocationHandler;

@@ -12,7 +12,7 @@ import io.castellan.server.kafka.log.LeaderEpochFileCache;
 import io.castellan.server.kafka.log.segment.AbortedTxn;
 import io.castellan.server.kafka.tier.metadata.RemotePartition;
 import io.castellan.server.kafka.tier.metadata.RemoteSegment;
-import io.castellan.server.kafka.tier.store.UploadThrottle;
+import io.castellan.server.objectstore.UploadThrottle;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.kafka.tier.store.StoreConfig;
+import io.castellan.server.objectstore.StoreConfig;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.server.config.RetryBackoff;
-import io.castellan.server.kafka.tier.store.MissingObjectException;
-import io.castellan.server.kafka.tier.store.StoreConfig;
 import io.castellan.server.lane.ManualClock;
+import io.castellan.server.objectstore.MissingObjectException;
+import io.castellan.server.objectstore.StoreConfig;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -7,7 +7,7 @@ import static io.castellan.server.kafka.tier.s3.ScriptedServer.EARLY;
 import static io.castellan.server.kafka.tier.s3.ScriptedServer.error;
 import static io.castellan.server.kafka.tier.s3.ScriptedServer.head;
 import static io.castellan.server.kafka.tier.s3.ScriptedServer.response;
-import static io.castellan.server.kafka.tier.store.UploadThrottle.NONE;
+import static io.castellan.server.objectstore.UploadThrottle.NONE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;

@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.store;
+package io.castellan.server.objectstore;
 
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;

@@ -1,6 +1,6 @@
-package io.castellan.server.kafka.tier.store;
+package io.castellan.server.objectstore;
 
-import static io.castellan.server.kafka.tier.store.UploadThrottle.NONE;
+import static io.castellan.server.objectstore.UploadThrottle.NONE;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;

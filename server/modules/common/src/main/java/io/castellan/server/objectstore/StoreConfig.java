@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.store;
+package io.castellan.server.objectstore;
 
 import io.castellan.server.config.ConfigException;
 import java.nio.file.InvalidPathException;

@@ -6,6 +6,6 @@
  * remote reads, and both read or write local files between calls.
  */
 @NullMarked
-package io.castellan.server.kafka.tier.store;
+package io.castellan.server.objectstore;
 
 import org.jspecify.annotations.NullMarked;

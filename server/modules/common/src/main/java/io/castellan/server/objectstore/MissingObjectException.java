@@ -1,4 +1,4 @@
-package io.castellan.server.kafka.tier.store;
+package io.castellan.server.objectstore;
 
 import java.io.IOException;
 

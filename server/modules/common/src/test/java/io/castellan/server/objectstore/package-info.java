@@ -1,5 +1,5 @@
 /** Tests of the directory store. */
 @NullMarked
-package io.castellan.server.kafka.tier.store;
+package io.castellan.server.objectstore;
 
 import org.jspecify.annotations.NullMarked;
