@@ -3,6 +3,7 @@ package io.castellan.server.balance.core;
 import static io.castellan.server.balance.core.ClusterModel.DIMENSIONS;
 import static io.castellan.server.balance.core.ClusterModel.DISK;
 import static io.castellan.server.balance.core.ClusterModel.REPLICAS;
+import static io.castellan.server.balance.core.ClusterModel.TRAFFIC;
 
 import io.castellan.server.balance.core.ClusterModel.Host;
 import io.castellan.server.balance.core.ClusterModel.Item;
@@ -44,6 +45,7 @@ final class ReplicaBalancer {
   private static final int MAX_CANDIDATES = 256;
   private static final int MAX_SWAP_CANDIDATES = 48;
   private static final int MAX_SWAP_PARTNERS = 8;
+  private static final int MAX_TRADED = 24;
   private static final int MAX_ROUNDS = 20;
 
   private final ClusterModel model;
@@ -113,7 +115,12 @@ final class ReplicaBalancer {
     }
     // A later dimension can often be evened out by choosing other replicas for the planned moves.
     List<Host> nearest = partners.subList(0, Math.min(MAX_SWAP_PARTNERS, partners.size()));
-    return (d != DISK && step(host, nearest, d, BARGAIN)) || step(host, partners, d, MIN_RELIEF[d]);
+    return (d != DISK && step(host, nearest, d, BARGAIN))
+        || step(host, partners, d, MIN_RELIEF[d])
+        || (d != DISK
+            && Math.abs(host.excess[d]) > model.tolerance(host, d)
+            && nearest.stream()
+                .anyMatch(other -> gives ? trade(host, other, d) : trade(other, host, d)));
   }
 
   /** The price is the least relief for one unit of data. */
@@ -193,6 +200,54 @@ final class ReplicaBalancer {
       best.get(1).move(target, source);
     }
     return !best.isEmpty();
+  }
+
+  /** Exchanges one replica for several, where any move or swap would upset an earlier dimension. */
+  private boolean trade(Host source, Host target, int d) {
+    // The source gives a busy replica for quiet ones, or takes a large one for small ones.
+    Host giver = d == TRAFFIC ? source : target;
+    Host taker = d == TRAFFIC ? target : source;
+    List<Item> offered = sample(taker, giver, DISK);
+    for (Item one : sample(giver, taker, DISK)) {
+      List<Item> left = new ArrayList<>(offered);
+      List<Item> several = new ArrayList<>();
+      double[] net = one.weight;
+      double copied = copied(one, giver, taker);
+      while (several.size() < MAX_TRADED && !left.isEmpty() && net[DISK] > 0) {
+        double[] owed = net;
+        Item next =
+            Collections.min(left, Comparator.comparingDouble(item -> misfit(item.weight, owed, d)));
+        left.remove(next);
+        several.add(next);
+        net = minus(net, next.weight);
+        copied += copied(next, taker, giver);
+        if (helps(
+            d == TRAFFIC ? net : minus(new double[DIMENSIONS], net),
+            MIN_RELIEF[DISK] * copied,
+            source,
+            target,
+            d)) {
+          one.move(giver, taker);
+          several.forEach(item -> item.move(taker, giver));
+          return true;
+        }
+      }
+    }
+    return false;
+  }
+
+  /**
+   * Ranks the replicas that pay for a traded one: the quietest, or those whose mix of data and
+   * traffic is most like what is owed.
+   */
+  private static double misfit(double[] weight, double[] owed, int d) {
+    if (weight[DISK] == 0) {
+      return Double.POSITIVE_INFINITY;
+    } else if (weight[DISK] > owed[DISK]) {
+      return Integer.MAX_VALUE + weight[DISK]; // After all that fit, the smallest first.
+    }
+    return Math.abs(
+        weight[TRAFFIC] / weight[DISK] - (d == TRAFFIC ? 0 : owed[TRAFFIC] / owed[DISK]));
   }
 
   /** Returns movable replicas from the lightest to the heaviest. */

@@ -25,7 +25,6 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
-import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -64,18 +63,15 @@ class PlannerPropertiesTest {
     assertTrue(value <= limit, what + " is " + value);
   }
 
-  /**
-   * Returns the largest partition's part of a broker's mean load, or 0 if it is below an eighth.
-   */
-  private static double grain(ClusterLoad cluster, ToLongFunction<ClusterLoad.Partition> load) {
+  /** Returns whether one partition is more than an eighth of a broker's mean disk use. */
+  private static boolean isCoarse(ClusterLoad cluster) {
     var replicas =
         cluster.partitions().values().stream()
             .flatMapToLong(
-                partition ->
-                    partition.replicas().stream().mapToLong(id -> load.applyAsLong(partition)))
+                partition -> partition.replicas().stream().mapToLong(id -> partition.bytes()))
             .summaryStatistics();
     double part = (double) replicas.getMax() * cluster.brokers().size() / replicas.getSum();
-    return part < 0.125 ? 0 : part;
+    return part >= 0.125;
   }
 
   private static long used(ClusterLoad cluster, int broker) {
@@ -88,11 +84,10 @@ class PlannerPropertiesTest {
         random -> {
           ClusterLoad after = balanced(grown(cluster(random, 0)));
           assertAtMost(0.06, imbalance(after, Share::bytes), "disk");
-          // Disk use comes first, so a very busy partition can leave the others uneven.
-          double limit = Math.max(0.11, grain(after, ClusterLoad.Partition::bytesPerSecond));
-          assertAtMost(limit, imbalance(after, Share::bytesPerSecond), "traffic");
-          assertAtMost(limit, imbalance(after, Share::replicas), "replicas");
-          assertAtMost(limit, imbalance(after, Share::leaders), "leaders");
+
+          assertAtMost(0.11, imbalance(after, Share::bytesPerSecond), "traffic");
+          assertAtMost(0.11, imbalance(after, Share::replicas), "replicas");
+          assertAtMost(0.11, imbalance(after, Share::leaders), "leaders");
         });
   }
 
@@ -109,7 +104,7 @@ class PlannerPropertiesTest {
           ClusterLoad grown = grown(balanced(cluster(random, 0)));
           // The least cost ignores traffic, which may take a swap of two large partitions.
           assertAtMost(
-              1.2 + 2 * grain(grown, ClusterLoad.Partition::bytes),
+              isCoarse(grown) ? 1.3 : 1.2,
               grown.bytesToCopy(balance(grown)) / leastBytes(grown),
               "the cost");
         });
