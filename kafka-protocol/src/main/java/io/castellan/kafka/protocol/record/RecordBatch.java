@@ -261,6 +261,21 @@ public final class RecordBatch {
     b.setInt(start + CRC_OFFSET, computeCrc());
   }
 
+  /**
+   * Makes this a batch of no producer and no transaction, and recomputes the checksum if it was
+   * one.
+   */
+  public void clearProducer() {
+    if (hasProducerId() || isTransactional()) {
+      buffer()
+          .setShort(start + ATTRIBUTES_OFFSET, attributes() & ~TRANSACTIONAL_BIT)
+          .setLong(start + PRODUCER_ID_OFFSET, NO_PRODUCER_ID)
+          .setShort(start + PRODUCER_EPOCH_OFFSET, NO_PRODUCER_EPOCH)
+          .setInt(start + BASE_SEQUENCE_OFFSET, NO_SEQUENCE)
+          .setInt(start + CRC_OFFSET, computeCrc());
+    }
+  }
+
   /** Computes the CRC-32C of the batch, which must be fully contained in the buffer. */
   public int computeCrc() {
     return RecordChecksums.crc32c(

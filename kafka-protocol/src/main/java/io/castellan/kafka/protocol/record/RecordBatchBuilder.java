@@ -249,6 +249,22 @@ public final class RecordBatchBuilder {
     } finally {
       releaseStaging();
     }
+    return writeHeader();
+  }
+
+  /**
+   * Finishes a batch that has offsets but no records, like those that compaction leaves.
+   *
+   * @param tag stored as the base timestamp, which no reader uses without records
+   */
+  public RecordBatch finishEmpty(long tag) {
+    requireEmpty();
+    finished = true;
+    baseTimestamp = tag;
+    return writeHeader();
+  }
+
+  private RecordBatch writeHeader() {
     boolean appendTime = (attributeBits & RecordBatch.TIMESTAMP_TYPE_BIT) != 0;
     out.setLong(start, baseOffset)
         .setInt(

@@ -35,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * @param segmentJitterMs the maximum random jitter subtracted from that age
  * @param conversion the recompression and down-conversion config
  * @param tiering the tiered storage config
+ * @param copyOf the topic that a mirror or a restore is copying into this one, or null
  */
 public record TopicConfig(
     boolean compact,
@@ -61,7 +62,67 @@ public record TopicConfig(
     long segmentMs,
     long segmentJitterMs,
     RecordConversion conversion,
-    TopicTiering tiering) {
+    TopicTiering tiering,
+    @Nullable String copyOf) {
+  /** The key that marks a topic as an unfinished copy. */
+  public static final String COPY_KEY = "castellan.copy.of";
+
+  /** Creates the config of a topic that is not a copy. */
+  public TopicConfig(
+      boolean compact,
+      boolean delete,
+      long deleteRetentionMs,
+      double minCleanableDirtyRatio,
+      long minCompactionLagMs,
+      long maxCompactionLagMs,
+      String compressionType,
+      long fileDeleteDelayMs,
+      long flushMessages,
+      long flushMs,
+      int indexIntervalBytes,
+      int maxMessageBytes,
+      boolean logAppendTime,
+      long timestampBeforeMaxMs,
+      long timestampAfterMaxMs,
+      int minInsyncReplicas,
+      boolean preallocate,
+      long retentionBytes,
+      long retentionMs,
+      int segmentBytes,
+      int segmentIndexBytes,
+      long segmentMs,
+      long segmentJitterMs,
+      RecordConversion conversion,
+      TopicTiering tiering) {
+    this(
+        compact,
+        delete,
+        deleteRetentionMs,
+        minCleanableDirtyRatio,
+        minCompactionLagMs,
+        maxCompactionLagMs,
+        compressionType,
+        fileDeleteDelayMs,
+        flushMessages,
+        flushMs,
+        indexIntervalBytes,
+        maxMessageBytes,
+        logAppendTime,
+        timestampBeforeMaxMs,
+        timestampAfterMaxMs,
+        minInsyncReplicas,
+        preallocate,
+        retentionBytes,
+        retentionMs,
+        segmentBytes,
+        segmentIndexBytes,
+        segmentMs,
+        segmentJitterMs,
+        conversion,
+        tiering,
+        null);
+  }
+
   /** Creates the config of a topic that is not tiered. */
   public TopicConfig(
       boolean compact,
@@ -154,7 +215,8 @@ public record TopicConfig(
         topic.getLong("segment.ms"),
         topic.getLong("segment.jitter.ms"),
         RecordConversion.of(topic),
-        tiering);
+        tiering,
+        topic.getString(COPY_KEY));
   }
 
   /**
@@ -187,7 +249,8 @@ public record TopicConfig(
         segmentMs,
         segmentJitterMs,
         conversion,
-        TopicTiering.READ_ONLY);
+        TopicTiering.READ_ONLY,
+        copyOf);
   }
 
   /**

@@ -42,6 +42,7 @@ class ConfigKeyDefinitionsTest {
     }
 
     assertEquals(List.of(), missing);
+    assertTrue(tableKeys.remove(TopicConfig.COPY_KEY));
     assertEquals(41, tableKeys.size());
   }
 

@@ -387,6 +387,14 @@ public final class PartitionLog {
       return followerAppender.append(
           buffer, config.segmentBytes(), offsets.logStartOffset, offsets.logEndOffset, nowMs);
     }
+    if (origin == AppendOrigin.COPY) {
+      return new CopyLogAppender(this, this::stage).append(buffer, leaderEpoch, nowMs);
+    }
+    LogAppendResult intercepted =
+        config.copyOf() == null ? null : CopyLogAppender.intercept(this, buffer, origin);
+    if (intercepted != null) {
+      return intercepted;
+    }
     return leaderAppender.appendAsLeader(
         buffer,
         new LeaderLogAppender.Context(

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.log.RateLimitedPartitionLogger;
 import io.castellan.server.kafka.log.RemoteLog;
 import io.castellan.server.kafka.log.dir.LogDirectory;
 import io.castellan.server.kafka.log.dir.PartitionMetadataFile;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.log.producer.VerificationGuard;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.lane.MovableExecutor;
@@ -695,6 +696,10 @@ public final class Partition {
       String reason = onFailure(e);
       fail(unwritten, reason);
       reject(append, rejected(ErrorCode.KAFKA_STORAGE_ERROR, reason));
+      if (append.origin() == AppendOrigin.COPY) {
+        // A roll may have written its first batches, and the copier resumes at the high watermark.
+        scheduleHighWatermarkUpdate();
+      }
       return;
     }
     if (!result.isAppended()) {

@@ -11,6 +11,7 @@ import io.castellan.server.kafka.log.CompressionPolicy;
 import io.castellan.server.kafka.log.LogView;
 import io.castellan.server.kafka.log.PartitionLog;
 import io.castellan.server.kafka.log.producer.ActiveProducer;
+import io.castellan.server.kafka.log.producer.AppendOrigin;
 import io.castellan.server.kafka.network.LaneTaskBatcher;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.logs.ElectableLog;
@@ -234,7 +235,7 @@ public final class PartitionHandle implements FetchablePartition {
    * never decompressed.
    */
   private boolean canAppendInline(PartitionAppendRequest append) {
-    if (!partition.canAppendWithoutBlocking()) {
+    if (!partition.canAppendWithoutBlocking() || append.origin() == AppendOrigin.COPY) {
       return false;
     }
     ByteBuf records = append.records();

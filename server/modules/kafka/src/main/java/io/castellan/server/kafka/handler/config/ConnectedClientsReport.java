@@ -1,6 +1,5 @@
 package io.castellan.server.kafka.handler.config;
 
-import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.server.config.dynamic.ConfigDescription;
 import io.castellan.server.config.dynamic.ConfigSource;
 import io.castellan.server.kafka.admin.InvalidAdminRequestException;
@@ -18,7 +17,7 @@ import java.util.List;
  * for exactly that key, so tools that list a broker's config never see it.
  */
 final class ConnectedClientsReport {
-  private static final String KEY = "castellan.connected.clients";
+  static final String KEY = "castellan.connected.clients";
 
   /**
    * The maximum length of the text that lists the connected clients. It must fit in a Kafka
@@ -27,12 +26,6 @@ final class ConnectedClientsReport {
   private static final int MAX_LENGTH = 30_000;
 
   private ConnectedClientsReport() {}
-
-  static boolean isRequested(DescribeConfigs.Request.Resource resource) {
-    return resource.resourceType() == ConfigResourceTypes.BROKER
-        && !resource.resourceName().isEmpty()
-        && List.of(KEY).equals(resource.configurationKeys());
-  }
 
   /**
    * Returns the list of connected clients, with one {@code listener,name,version,connections} line

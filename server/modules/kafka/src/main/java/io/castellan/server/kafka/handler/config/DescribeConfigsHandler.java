@@ -21,6 +21,7 @@ import io.castellan.server.kafka.network.KafkaRequestResponder;
 import io.castellan.server.kafka.network.RequestContext;
 import io.castellan.server.kafka.network.ResponseErrorCodeAccessor;
 import io.castellan.server.kafka.security.KafkaAclOperation;
+import io.castellan.server.kafkaclient.CopyAppend;
 import io.castellan.server.logging.LoggerLevelManager;
 import io.netty.buffer.ByteBufUtil;
 import java.util.AbstractList;
@@ -124,7 +125,19 @@ public final class DescribeConfigsHandler
             resource.resourceType(),
             resource.resourceName());
         CacheKey cacheKey = cacheKey(resource);
-        if (ConnectedClientsReport.isRequested(resource)) {
+        if (asksOnlyFor(resource, CopyAppend.VERSION_KEY)) {
+          var version =
+              new ConfigDescription(
+                  CopyAppend.VERSION_KEY,
+                  null,
+                  CopyAppend.VERSION,
+                  ConfigSource.DEFAULT,
+                  false,
+                  true,
+                  List.of(),
+                  "The version of the append that keeps offsets.");
+          return toResult(resource, List.of(version), request, context.version());
+        } else if (asksOnlyFor(resource, ConnectedClientsReport.KEY)) {
           return toResult(
               resource,
               List.of(ConnectedClientsReport.describe(context)),
@@ -143,6 +156,12 @@ public final class DescribeConfigsHandler
         return errorResult(resource, e.error());
       }
     }
+  }
+
+  private static boolean asksOnlyFor(DescribeConfigs.Request.Resource resource, String brokerKey) {
+    return resource.resourceType() == ConfigResourceTypes.BROKER
+        && !resource.resourceName().isEmpty()
+        && List.of(brokerKey).equals(resource.configurationKeys());
   }
 
   private static Result toResult(

@@ -13,6 +13,7 @@ import io.castellan.server.kafka.security.KafkaAclOperation;
 import io.castellan.server.kafka.txn.core.TxnPartitionVerifier;
 import io.castellan.server.kafka.txn.core.TxnProducer;
 import io.castellan.server.kafkaclient.ConditionalAppend;
+import io.castellan.server.kafkaclient.CopyAppend;
 import io.netty.buffer.ByteBuf;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -76,6 +77,12 @@ public final class TxnVerifyingBatchAppender {
       callback.accept(errorResult(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, null));
       return;
     }
+    if (CopyAppend.isRequested(records)
+        && !options.context.authorizeTopic(
+            KafkaAclOperation.ALTER, partition.topicPartition().topic())) {
+      callback.accept(errorResult(ErrorCode.TOPIC_AUTHORIZATION_FAILED, null));
+      return;
+    }
     String transactionalId = options.transactionalId;
     RecordBatch batch = transactionalBatch(records);
     if (batch == null) {
@@ -131,7 +138,7 @@ public final class TxnVerifyingBatchAppender {
         records,
         ConditionalAppend.isRequested(records, options.context.clientId())
             ? AppendOrigin.RECORD_LOG
-            : AppendOrigin.CLIENT,
+            : CopyAppend.isRequested(records) ? AppendOrigin.COPY : AppendOrigin.CLIENT,
         options.acks,
         options.timeoutMs,
         -1,

@@ -25,6 +25,8 @@ public enum AppendOrigin {
    * batch must start at the log end offset, and may be larger than a segment.
    */
   RECORD_LOG,
+  /** The append is a {@code CopyAppend}. Its offsets and timestamps are kept. */
+  COPY,
   /**
    * The append was fetched from the partition's leader. Offsets and leader epochs are already
    * assigned and are kept.
