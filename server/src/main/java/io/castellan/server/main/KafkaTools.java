@@ -4,7 +4,11 @@ import io.castellan.server.balance.BalanceTool;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.OriginTrackedProperties;
 import io.castellan.server.config.env.ServerConfigFromEnvVars;
+import io.castellan.server.copy.backup.BackupTool;
+import io.castellan.server.copy.mirror.MirrorTool;
 import io.castellan.server.kafka.tier.orphans.OrphanTool;
+import io.castellan.server.kafka.tier.s3.S3Config;
+import io.castellan.server.kafka.tier.s3.S3Store;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.logging.LogMessageEscaper;
 import io.castellan.server.migrate.MigrateTool;
@@ -18,9 +22,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The main class of {@code castellan lag}, {@code rebalance}, {@code drain}, {@code migrate} and
- * {@code remote-orphans}, and {@code kafka-storage.sh}. The first argument selects the tool, and
- * the process exits with the tool's exit code.
+ * The main class of {@code castellan lag}, {@code rebalance}, {@code drain}, {@code mirror}, {@code
+ * backup}, {@code restore}, {@code migrate} and {@code remote-orphans}, and {@code
+ * kafka-storage.sh}. The first argument selects the tool, and the process exits with the tool's
+ * exit code.
  */
 public final class KafkaTools {
   private static final int EXIT_USAGE = 2;
@@ -39,6 +44,11 @@ public final class KafkaTools {
       exitCode = ConsumerLagTool.run(toolArgs, out, err);
     } else if (tool.equals("rebalance") || tool.equals("drain")) {
       exitCode = BalanceTool.run(tool, toolArgs, out, err);
+    } else if (tool.equals("mirror")) {
+      exitCode = MirrorTool.run(toolArgs, out, err);
+    } else if (tool.equals("backup") || tool.equals("restore")) {
+      exitCode =
+          BackupTool.run(tool, toolArgs, config -> new S3Store(S3Config.parse(config)), out, err);
     } else if (tool.equals("storage")) {
       exitCode = StorageTool.run(toolArgs, out, err);
     } else if (tool.equals("migrate")) {
@@ -51,7 +61,7 @@ public final class KafkaTools {
       err.println(
           "Unknown tool: "
               + tool
-              + ". The tools are lag, rebalance, drain, migrate, remote-orphans and storage");
+              + ". The tools are lag, rebalance, drain, mirror, backup, restore, migrate, remote-orphans and storage");
     }
     out.flush();
     err.flush();

@@ -9,13 +9,12 @@ import io.castellan.server.lifecycle.Closer;
 import io.castellan.server.net.ChannelSecurityInitializer;
 import io.castellan.server.net.MultiplexedZooKeeperPort;
 import io.castellan.server.net.NettyTransport;
-import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.ZooKeeperServer;
+import io.castellan.server.zkclient.BlockingZkCalls;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
 import io.castellan.server.zkclient.ZkClientSettings;
-import io.castellan.server.zkclient.ZkOperationResult;
 import io.castellan.server.zkclient.ZkSessionEventListener;
 import io.castellan.zk.protocol.CreateMode;
 import io.castellan.zk.protocol.KeeperError;
@@ -27,34 +26,26 @@ import io.castellan.zk.protocol.message.SetData;
 import io.castellan.zk.protocol.message.Sync;
 import io.netty.channel.ChannelHandler;
 import java.io.IOException;
-import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 
 /**
  * The znodes of a running ZooKeeper, through a session with the broker's TLS and SASL settings.
  * Unlike a broker, it skips nothing: any error stops the conversion.
  */
 final class LiveZnodes implements Znodes, AutoCloseable {
-  private static final int BATCH = 1000;
+
   private static final int MAX_RESPONSE_BYTES = 64 << 20;
   private static final int MAX_WAIT_MS = 60_000;
 
   private final ZkClient zk;
   private final String address;
-  private final int timeoutMs;
+  private final BlockingZkCalls calls;
   private final BrokerZnodeAclPolicy acls;
 
   private LiveZnodes(
@@ -63,7 +54,7 @@ final class LiveZnodes implements Znodes, AutoCloseable {
       int timeoutMs,
       boolean setsAcls) {
     this.address = servers.description() + settings.chroot();
-    this.timeoutMs = timeoutMs;
+    this.calls = new BlockingZkCalls(timeoutMs, this::failure);
     this.acls = new BrokerZnodeAclPolicy(setsAcls);
     this.zk =
         ZkClient.start(
@@ -104,16 +95,8 @@ final class LiveZnodes implements Znodes, AutoCloseable {
 
   /** Opens a session, and waits until its server has caught up with the ensemble's leader. */
   static LiveZnodes connect(ZooKeeperConnect connect, Closer resources) {
-    ChannelSecurityInitializer security =
-        connect.tls() == null
-            ? ChannelSecurityInitializer.NONE
-            : TlsContext.open(connect.tls()).clientSecurity();
     ZkClientConnectionConfig servers =
-        ZkClientConnectionConfig.tcp(
-            resources.add(NettyTransport.open("migrate", 1)).withSecurity(security),
-            connect.servers().stream()
-                .map(server -> InetSocketAddress.createUnresolved(server.host(), server.port()))
-                .toList());
+        BlockingZkCalls.servers(connect, resources.add(NettyTransport.open("migrate", 1)));
     ZkClientSettings settings =
         new ZkClientSettings(connect.chroot(), connect.sessionTimeoutMs())
             .withMaxInFlight(connect.maxInFlight())
@@ -121,19 +104,19 @@ final class LiveZnodes implements Znodes, AutoCloseable {
     int timeoutMs = Math.min(connect.connectionTimeoutMs(), MAX_WAIT_MS);
     LiveZnodes znodes =
         resources.add(new LiveZnodes(servers, settings, timeoutMs, connect.setsAcls()));
-    znodes.<Sync.Response>call(List.of("/"), (path, done) -> znodes.zk.sync(path, done));
+    znodes.calls.<Sync.Response>call(List.of("/"), (path, done) -> znodes.zk.sync(path, done));
     return znodes;
   }
 
   @Override
   public Map<String, GetData.Response> readAll(Collection<String> paths) {
-    return call(paths, (path, done) -> zk.getData(path, false, done));
+    return calls.call(paths, (path, done) -> zk.getData(path, false, done));
   }
 
   @Override
   public List<String> children(String parent) {
     Map<String, GetChildren.Response> found =
-        call(List.of(parent), (path, done) -> zk.getChildren(path, false, done));
+        calls.call(List.of(parent), (path, done) -> zk.getChildren(path, false, done));
     return found.values().stream().flatMap(list -> list.children().stream()).sorted().toList();
   }
 
@@ -161,11 +144,11 @@ final class LiveZnodes implements Znodes, AutoCloseable {
             znode ->
                 !data.containsKey(znode.getKey())
                     || Arrays.equals(znode.getValue().data(), data.get(znode.getKey())));
-    this.<Create.Response>call(
+    calls.<Create.Response>call(
         missing,
         (path, done) ->
             zk.create(path, data.get(path), acls.aclFor(path), CreateMode.PERSISTENT, done));
-    this.<SetData.Response>call(
+    calls.<SetData.Response>call(
         stored.keySet(), (path, done) -> zk.setData(path, data.get(path), -1, done));
   }
 
@@ -174,64 +157,30 @@ final class LiveZnodes implements Znodes, AutoCloseable {
     for (String parent : paths) {
       delete(children(parent).stream().map(name -> parent + "/" + name).toList());
     }
-    this.<Delete.Response>call(paths, (path, done) -> zk.delete(path, -1, done));
+    calls.<Delete.Response>call(paths, (path, done) -> zk.delete(path, -1, done));
   }
 
   /** Creates an ephemeral znode. Fails if another session has done so. */
   void lock(String lock) {
-    this.<Create.Response>call(
+    calls.<Create.Response>call(
         List.of(lock),
         (path, done) -> zk.create(path, null, acls.aclFor(path), CreateMode.EPHEMERAL, done));
   }
 
-  /** Pipelines one operation for each path. Returns the results of the paths that exist. */
-  private <T> Map<String, T> call(
-      Collection<String> paths, BiConsumer<String, Consumer<ZkOperationResult<T>>> operation) {
-    Map<String, T> results = new HashMap<>();
-    Map<String, CompletableFuture<ZkOperationResult<T>>> inFlight = new LinkedHashMap<>();
-    for (Iterator<String> remaining = paths.iterator(); remaining.hasNext(); inFlight.clear()) {
-      while (remaining.hasNext() && inFlight.size() < BATCH) {
-        String path = remaining.next();
-        CompletableFuture<ZkOperationResult<T>> response = new CompletableFuture<>();
-        inFlight.put(path, response);
-        operation.accept(path, response::complete);
-      }
-      inFlight.forEach(
-          (path, response) -> {
-            ZkOperationResult<T> result = await(path, response);
-            if (result.isOk()) {
-              results.put(path, result.get());
-            }
-          });
-    }
-    return results;
-  }
-
-  private <T> ZkOperationResult<T> await(
-      String path, CompletableFuture<ZkOperationResult<T>> response) {
-    ZkOperationResult<T> result =
-        response
-            .completeOnTimeout(
-                new ZkOperationResult<>(KeeperError.CONNECTION_LOSS, null),
-                timeoutMs,
-                TimeUnit.MILLISECONDS)
-            .join();
-    return switch (result.error()) {
-      case OK, NO_NODE -> result;
+  private MigrationException failure(String path, KeeperError error) {
+    return switch (error) {
       case NO_AUTH, AUTH_FAILED ->
-          throw new MigrationException(
+          new MigrationException(
               "ZooKeeper at %s denies access to %s (%s). Name the broker's JAAS file in KAFKA_OPTS",
-              address, path, result.error());
+              address, path, error);
       case NODE_EXISTS ->
-          throw new MigrationException(
+          new MigrationException(
               "Another process has created %s in ZooKeeper at %s. Run this again when it has finished",
               path, address);
       case CONNECTION_LOSS ->
-          throw new MigrationException(
+          new MigrationException(
               "ZooKeeper at %s does not respond. Start it, and leave the brokers stopped", address);
-      default ->
-          throw new MigrationException(
-              "ZooKeeper at %s returned %s for %s", address, result.error(), path);
+      default -> new MigrationException("ZooKeeper at %s returned %s for %s", address, error, path);
     };
   }
 

@@ -167,6 +167,7 @@ class ArchitectureTest {
         forbid("the console is only a client", "server.console", "server.kafka"),
         forbid("the console is only a client", "server.console", "server.zk"),
         forbid("the console is only a client", "server.console", "server.amqp"),
+        forbid("the copier is only a client", "server.copy", "server.kafka"),
         forbid("the balancer is only a client", "server.balance", "server.kafka"),
         forbid("the registry is only a client of the broker", "server.schemas", "server.kafka"),
         new Rule(
@@ -314,6 +315,7 @@ class ArchitectureTest {
             "server.zk.zab",
             "server.amqp.catalog.core",
             "server.balance.core",
+            "server.copy.core",
             "server.kafka.replication.core",
             "server.kafka.controller.core",
             "server.kafka.raft.core",
@@ -469,7 +471,13 @@ class ArchitectureTest {
         onlyUsedIn(
             "ZooKeeper and the broker do not load Jackson's data binding",
             ".*\\.jackson\\.databind\\..*|.*\\.JsonMappers",
-            in("server.json", "server.amqp", "server.amqpnode", "server.console", "server.schemas"),
+            in(
+                "server.json",
+                "server.amqp",
+                "server.amqpnode",
+                "server.console",
+                "server.copy.backup",
+                "server.schemas"),
             "com.fasterxml.jackson.databind.JsonNode"),
         onlyCreatedIn(
             "one package configures Jackson",

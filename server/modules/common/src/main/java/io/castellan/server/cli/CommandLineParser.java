@@ -63,8 +63,12 @@ public final class CommandLineParser {
 
   /** Parses the value of {@code --bootstrap-server}. */
   public static List<HostPort> brokers(String list) {
+    return brokers("--bootstrap-server", list);
+  }
+
+  public static List<HostPort> brokers(String option, String list) {
     return Stream.of(list.split(",", -1))
-        .map(server -> HostPort.parse("--bootstrap-server", server.strip(), KAFKA_PORT))
+        .map(server -> HostPort.parse(option, server.strip(), KAFKA_PORT))
         .toList();
   }
 

@@ -61,6 +61,11 @@ public record KafkaClientSecurityConfig(
     }
   }
 
+  /** Returns all entries of a properties file, with its config providers applied. */
+  public static Map<String, String> entries(Path file) {
+    return ConfigProviderResolver.resolve(ConfigFile.ofKafka(file).values(), System.getenv());
+  }
+
   /** Reads the entries of a client config. */
   public static KafkaClientSecurityConfig of(Map<String, String> entries) {
     String protocol =

@@ -4,7 +4,11 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.net.NettyTransport;
+import java.io.IOException;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -60,6 +64,20 @@ public final class ClusterClient implements AutoCloseable {
   public ClusterClient(Supplier<List<HostPort>> bootstrapServers, Connector connector) {
     this.bootstrapServers = bootstrapServers;
     this.connector = connector;
+  }
+
+  /** Returns an unconnected client for a command-line tool. */
+  public static ClusterClient open(
+      NettyTransport transport,
+      List<HostPort> servers,
+      KafkaClientSecurityConfig security,
+      BrokerClientConfig config)
+      throws IOException {
+    Codecs codecs = Codecs.interpreted();
+    NettyTransport secured = transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
+    return new ClusterClient(
+        () -> servers,
+        (address, id) -> new BlockingKafkaClient(secured, codecs, address, config).async());
   }
 
   /**

@@ -38,7 +38,7 @@ public final class TopicCalls {
   /** From this version of ListOffsets, a new leader withholds a stale high watermark (KIP-207). */
   public static final int MONOTONIC_OFFSETS_VERSION = 5;
 
-  private static final int LAST_VERSION_BY_NAME = 12;
+  static final int LAST_VERSION_BY_NAME = 12;
 
   /**
    * A question for ListOffsets.
@@ -205,16 +205,25 @@ public final class TopicCalls {
   /** Appends one batch with {@code acks=all}. The connection consumes and releases the buffer. */
   public static KafkaCall<?, Produce.Response.PartitionProduceResponse> produce(
       String topic, int partition, ByteBuf batch, int timeoutMs) {
-    var data =
-        List.of(new Produce.Request.PartitionProduceData(partition, RecordsPayload.of(batch)));
-    var topics = List.of(new Produce.Request.TopicProduceData(topic, Uuid.ZERO, data));
-    return KafkaCall.of(
-            new Produce.Request(null, (short) -1, timeoutMs, topics), Produce.Response.class)
-        .versions(3, LAST_VERSION_BY_NAME)
+    return produce(Map.of(new PartitionId(topic, partition), batch), timeoutMs)
         .map(response -> response.responses().get(0).partitionResponses().get(0));
   }
 
-  private static <E, P, T> List<T> byTopic(
+  /** Appends to several partitions of one leader in the same way. */
+  public static KafkaCall<?, Produce.Response> produce(
+      Map<PartitionId, ByteBuf> records, int timeoutMs) {
+    var topics =
+        PartitionId.byTopic(
+            records,
+            (index, batches) ->
+                new Produce.Request.PartitionProduceData(index, RecordsPayload.of(batches)),
+            (name, data) -> new Produce.Request.TopicProduceData(name, Uuid.ZERO, data));
+    return KafkaCall.of(
+            new Produce.Request(null, (short) -1, timeoutMs, topics), Produce.Response.class)
+        .versions(3, LAST_VERSION_BY_NAME);
+  }
+
+  static <E, P, T> List<T> byTopic(
       List<E> entries,
       Function<E, String> name,
       Function<E, P> partition,

@@ -2,7 +2,6 @@ package io.castellan.server.balance;
 
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
-import io.castellan.kafka.protocol.schema.Codecs;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
@@ -10,9 +9,7 @@ import io.castellan.server.cli.CommandLineParser;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.HostPort;
 import io.castellan.server.config.KafkaClientSecurityConfig;
-import io.castellan.server.kafkaclient.BlockingKafkaClient;
 import io.castellan.server.kafkaclient.BrokerClientConfig;
-import io.castellan.server.kafkaclient.ClientSecurityInitializer;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.logging.LogMessageEscaper;
@@ -68,7 +65,7 @@ public final class BalanceTool {
               ? KafkaClientSecurityConfig.NONE
               : KafkaClientSecurityConfig.read(options.commandConfig, errors);
       try (NettyTransport transport = NettyTransport.open("broker", 1);
-          ClusterClient client = connect(transport, servers, security)) {
+          ClusterClient client = ClusterClient.open(transport, servers, security, CLIENT_CONFIG)) {
         BalanceTool tool =
             new BalanceTool(
                 client,
@@ -88,16 +85,6 @@ public final class BalanceTool {
       errors.accept(String.valueOf(e.getMessage()));
       return e instanceof ConfigException ? EXIT_USAGE : EXIT_FAILURE;
     }
-  }
-
-  private static ClusterClient connect(
-      NettyTransport transport, List<HostPort> servers, KafkaClientSecurityConfig security)
-      throws IOException {
-    Codecs codecs = Codecs.interpreted();
-    NettyTransport secured = transport.withSecurity(ClientSecurityInitializer.of(security, codecs));
-    return new ClusterClient(
-        () -> servers,
-        (address, id) -> new BlockingKafkaClient(secured, codecs, address, CLIENT_CONFIG).async());
   }
 
   private void plan(PlanLimits limits) throws InterruptedException {

@@ -1,0 +1,251 @@
+package io.castellan.server.copy;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.Fetch;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.schema.BufferedRecords;
+import io.castellan.server.copy.core.ChunkBuilder;
+import io.castellan.server.copy.core.CopyTail;
+import io.castellan.server.copy.core.OffsetRange;
+import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.TopicCalls;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/** Finds the leaders of a cluster's partitions, and looks at the ends of their logs. */
+public final class ClusterLogs {
+  /** Long enough for a read from remote storage. */
+  private static final int FETCH_WAIT_MS = 5_000;
+
+  private static final int FETCHES_IN_FLIGHT = 64;
+
+  /** Requests name the epoch, so that no other leader's log is taken for this one's (KIP-320). */
+  record Leader(int brokerId, int epoch, Uuid topicId, String origin) {}
+
+  /** Makes something of a partition's fetched batches. */
+  interface BatchReader<T> {
+    T read(ByteBuf batches, List<Fetch.Response.AbortedTransaction> aborted)
+        throws InvalidRecordException;
+  }
+
+  private final ClusterClient client;
+  private final String side;
+  private final Map<PartitionId, Leader> leaders = new HashMap<>();
+
+  /** The side is what messages call the cluster. */
+  public ClusterLogs(ClusterClient client, String side) {
+    this.client = client;
+    this.side = side;
+  }
+
+  /** Looks up the leaders, and returns the partitions that have one. */
+  public Set<PartitionId> locate(Collection<PartitionId> ids, PartitionFailures failures) {
+    Set<PartitionId> missing = new HashSet<>(ids);
+    Set<PartitionId> found = new HashSet<>();
+    Map<String, Short> errors = new HashMap<>();
+    Metadata.Response metadata =
+        client.metadata(ids.stream().map(PartitionId::topic).collect(Collectors.toSet()));
+    for (var topic : metadata.topics()) {
+      String name = String.valueOf(topic.name());
+      String origin = TopicSpec.originOf(metadata.clusterId(), name, topic.topicId());
+      if (topic.errorCode() != ErrorCode.NONE.code()) {
+        errors.put(name, topic.errorCode());
+      }
+      for (var partition : topic.partitions()) {
+        PartitionId id = new PartitionId(name, partition.partitionIndex());
+        if (partition.leaderId() >= 0 && missing.remove(id)) {
+          leaders.put(
+              id,
+              new Leader(partition.leaderId(), partition.leaderEpoch(), topic.topicId(), origin));
+          found.add(id);
+        }
+      }
+    }
+    missing.forEach(
+        id ->
+            failures.onFailure(
+                id,
+                failure(
+                    errors.getOrDefault(id.topic(), ErrorCode.LEADER_NOT_AVAILABLE.code()),
+                    null,
+                    "find it in")));
+    return found;
+  }
+
+  Leader leader(PartitionId id) {
+    return requireNonNull(leaders.get(id));
+  }
+
+  Map<Integer, List<PartitionId>> byLeader(Collection<PartitionId> ids) {
+    return ids.stream().collect(Collectors.groupingBy(id -> leader(id).brokerId));
+  }
+
+  /** Returns the high watermarks of located partitions. */
+  public Map<PartitionId, Long> ends(Collection<PartitionId> ids, PartitionFailures failures) {
+    return offsets(ids, TopicCalls.LATEST, false, failures);
+  }
+
+  Map<PartitionId, Long> offsets(
+      Collection<PartitionId> ids,
+      long timestamp,
+      boolean readCommitted,
+      PartitionFailures failures) {
+    Map<List<PartitionId>, CompletableFuture<List<TopicCalls.Found>>> pending = new HashMap<>();
+    byLeader(ids)
+        .forEach(
+            (broker, led) -> {
+              var lookups =
+                  led.stream()
+                      .map(
+                          id ->
+                              new TopicCalls.Lookup(
+                                  id.topic(), id.partition(), timestamp, leader(id).epoch))
+                      .toList();
+              pending.put(led, send(broker, TopicCalls.listOffsets(lookups, readCommitted, 0)));
+            });
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    pending.forEach(
+        (led, response) -> {
+          try {
+            for (TopicCalls.Found found : ClusterClient.await(response)) {
+              PartitionId id = new PartitionId(found.topic(), found.partition());
+              if (found.error() == ErrorCode.NONE) {
+                offsets.put(id, found.offset());
+              } else {
+                failures.onFailure(id, failure(found.error().code(), null, "list its offsets in"));
+              }
+            }
+          } catch (ClusterException e) {
+            led.forEach(id -> failures.onFailure(id, e));
+          }
+        });
+    return offsets;
+  }
+
+  /**
+   * Returns the fingerprints of the offsets before these ends. Each takes a request, since only the
+   * first partition of a response is sure to get a whole batch.
+   *
+   * @param isCopy whether the batches are a copy's already
+   */
+  Map<PartitionId, Long> fingerprints(
+      Map<PartitionId, Long> ends, boolean isCopy, PartitionFailures failures) {
+    Map<PartitionId, Long> fingerprints = new HashMap<>();
+    for (List<PartitionId> led : byLeader(ends.keySet()).values()) {
+      ClusterException unreachable = null;
+      for (List<PartitionId> some : ClusterTopics.batches(led, FETCHES_IN_FLIGHT)) {
+        Map<PartitionId, CompletableFuture<Long>> pending = new HashMap<>();
+        for (PartitionId id : some) {
+          pending.put(
+              id,
+              unreachable != null
+                  ? CompletableFuture.failedFuture(unreachable)
+                  : fingerprint(id, requireNonNull(ends.get(id)), isCopy));
+        }
+        for (var each : pending.entrySet()) {
+          try {
+            fingerprints.put(each.getKey(), ClusterClient.await(each.getValue()));
+          } catch (ClusterException e) {
+            failures.onFailure(each.getKey(), e);
+            unreachable = e.error() == ErrorCode.NETWORK_EXCEPTION ? e : unreachable;
+          }
+        }
+      }
+    }
+    return fingerprints;
+  }
+
+  private CompletableFuture<Long> fingerprint(PartitionId id, long end, boolean isCopy) {
+    var from = new TopicCalls.From(id.topic(), id.partition(), end - 1, 1, leader(id).epoch, -1);
+    return send(
+        leader(id).brokerId,
+        TopicCalls.fetch(List.of(from), 1, FETCH_WAIT_MS, true)
+            .map(
+                response -> {
+                  var data =
+                      response.responses().stream()
+                          .flatMap(topic -> topic.partitions().stream())
+                          .findFirst()
+                          .orElseThrow(
+                              () ->
+                                  failure(
+                                      ErrorCode.THROTTLING_QUOTA_EXCEEDED.code(),
+                                      null,
+                                      "read it in"));
+                  if (data.errorCode() == ErrorCode.OFFSET_OUT_OF_RANGE.code()) {
+                    return CopyTail.UNKNOWN;
+                  }
+                  return read(
+                      data,
+                      (batches, aborted) -> {
+                        if (!batches.isReadable()) {
+                          throw failure(
+                              ErrorCode.OFFSET_NOT_AVAILABLE.code(),
+                              null,
+                              "read offset " + (end - 1) + " in");
+                        }
+                        return CopyTail.fingerprintOf(
+                            isCopy
+                                ? batches
+                                : ChunkBuilder.build(
+                                        batches, aborted, new OffsetRange(end - 1, end))
+                                    .batches(),
+                            end - 1);
+                      });
+                }));
+  }
+
+  /** Thread-safe. Throws the partition's error. */
+  <T> T read(Fetch.Response.PartitionData data, BatchReader<T> reader) {
+    if (data.errorCode() != ErrorCode.NONE.code()) {
+      throw failure(data.errorCode(), null, "read it in");
+    }
+    try {
+      return reader.read(
+          data.records() instanceof BufferedRecords records
+              ? records.buffer()
+              : Unpooled.EMPTY_BUFFER,
+          Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
+    } catch (InvalidRecordException e) {
+      throw failure(ErrorCode.INVALID_RECORD.code(), e.getMessage(), "read it in");
+    }
+  }
+
+  <T> CompletableFuture<T> send(int brokerId, KafkaCall<?, T> call) {
+    try {
+      return client.sendAsync(brokerId, call, false);
+    } catch (ClusterException e) {
+      return CompletableFuture.failedFuture(e);
+    }
+  }
+
+  /**
+   * A wrong offset or mark counts as retriable, because the next comparison of the ends finds the
+   * cause.
+   */
+  ClusterException failure(short code, @Nullable String message, String attempt) {
+    ErrorCode error = ErrorCode.forCode(code);
+    boolean stale = error == ErrorCode.OFFSET_OUT_OF_RANGE || error == ErrorCode.POLICY_VIOLATION;
+    return new ClusterException(
+        stale ? ErrorCode.OFFSET_NOT_AVAILABLE : error,
+        ClusterException.describe(code, message, attempt + " the " + side));
+  }
+}

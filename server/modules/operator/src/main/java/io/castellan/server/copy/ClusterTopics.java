@@ -1,0 +1,99 @@
+package io.castellan.server.copy;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.server.copy.core.CopiedConfig;
+import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.kafkaclient.BulkConfigRequests;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+
+/**
+ * The chosen topics of a cluster at one moment.
+ *
+ * @param failures the topics that exist but could not be described, each with the reason
+ */
+public record ClusterTopics(
+    String clusterId,
+    int brokers,
+    SortedMap<String, TopicSpec> topics,
+    SortedMap<String, String> failures) {
+  static final int TOPICS_PER_REQUEST = 200;
+  private static final byte TOPIC_OVERRIDE = 1;
+
+  /** Describes the topics that the user may see, without Kafka's internal ones. */
+  public static ClusterTopics describe(ClusterClient client, Predicate<String> chosen) {
+    Metadata.Response metadata = client.allMetadata();
+    var found =
+        new ClusterTopics(
+            String.valueOf(metadata.clusterId()),
+            metadata.brokers().size(),
+            new TreeMap<>(),
+            new TreeMap<>());
+    for (var topic : metadata.topics()) {
+      String name = String.valueOf(topic.name());
+      if (!topic.isInternal() && chosen.test(name)) {
+        // A partition has further replicas while it moves.
+        int replicas =
+            topic.partitions().stream()
+                .mapToInt(partition -> partition.replicaNodes().size())
+                .min()
+                .orElse(1);
+        found.topics.put(
+            name,
+            new TopicSpec(
+                TopicSpec.originOf(metadata.clusterId(), name, topic.topicId()),
+                topic.partitions().size(),
+                replicas,
+                new TreeMap<>()));
+        found.check(name, topic.errorCode());
+      }
+    }
+    for (List<String> names : batches(found.topics.keySet(), TOPICS_PER_REQUEST)) {
+      for (var result :
+          client
+              .sendToAnyBroker(BulkConfigRequests.describe(BulkConfigRequests.TOPIC, names, null))
+              .results()) {
+        Map<String, String> config =
+            requireNonNull(found.topics.get(result.resourceName())).config();
+        for (var entry : result.configs()) {
+          if (entry.value() != null
+              && (entry.configSource() == TOPIC_OVERRIDE
+                  || CopiedConfig.PINNED.contains(entry.name()))) {
+            config.put(entry.name(), entry.value());
+          }
+        }
+        found.check(result.resourceName(), result.errorCode());
+      }
+    }
+    return found;
+  }
+
+  private void check(String name, short errorCode) {
+    if (errorCode != ErrorCode.NONE.code()) {
+      topics.remove(name);
+      failures.put(
+          name,
+          ClusterException.describe(
+              errorCode,
+              null,
+              "describe the config of topic " + name + " in cluster " + clusterId));
+    }
+  }
+
+  public static <T> List<List<T>> batches(Collection<T> all, int size) {
+    List<T> list = List.copyOf(all);
+    return IntStream.iterate(0, from -> from < list.size(), from -> from + size)
+        .mapToObj(from -> list.subList(from, Math.min(list.size(), from + size)))
+        .toList();
+  }
+}

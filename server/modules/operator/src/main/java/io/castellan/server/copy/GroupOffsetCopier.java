@@ -1,0 +1,285 @@
+package io.castellan.server.copy;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.Uuid;
+import io.castellan.kafka.protocol.message.FindCoordinator;
+import io.castellan.kafka.protocol.message.ListGroups;
+import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.kafka.protocol.message.OffsetCommit;
+import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.PartitionId;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Reads groups' committed offsets, and commits them in a target. Their leader epochs are left out,
+ * because a consumer would ignore the target's leaders as stale.
+ */
+public final class GroupOffsetCopier {
+  private static final int GROUPS_IN_FLIGHT = 50;
+
+  /** One committed offset. */
+  public record Commit(String topic, int partition, long offset, String metadata) {
+    public PartitionId id() {
+      return new PartitionId(topic, partition);
+    }
+  }
+
+  private final ClusterClient target;
+  private final CopyReport report;
+
+  /** What has been committed for each group. */
+  private final Map<String, Map<PartitionId, Long>> copied = new HashMap<>();
+
+  public GroupOffsetCopier(ClusterClient target, CopyReport report) {
+    this.target = target;
+    this.report = report;
+  }
+
+  /**
+   * Returns the offsets in some topics, by group. It sends no FindCoordinator, which could create
+   * the offsets topic.
+   */
+  public static SortedMap<String, List<Commit>> read(
+      ClusterClient client, Predicate<String> topics, Consumer<String> onFailure) {
+    SortedMap<String, List<Commit>> groups = new TreeMap<>();
+    Metadata.Response metadata = client.metadata(List.of("__consumer_offsets"));
+    if (metadata.topics().stream()
+        .flatMap(topic -> topic.partitions().stream())
+        .anyMatch(partition -> partition.leaderId() < 0)) {
+      onFailure.accept("Some groups of cluster " + metadata.clusterId() + " have no coordinator.");
+    }
+    for (var broker : metadata.brokers()) {
+      try {
+        var listed =
+            client.send(
+                broker.nodeId(),
+                KafkaCall.of(
+                    new ListGroups.Request(List.of(), List.of()), ListGroups.Response.class));
+        ClusterException.check(listed.errorCode(), null, "list the groups");
+        List<String> ids =
+            listed.groups().stream()
+                .filter(group -> !group.protocolType().equals("share"))
+                .map(group -> group.groupId())
+                .toList();
+        forEach(
+            ids,
+            id -> client.sendAsync(broker.nodeId(), fetch(id, topics), false),
+            groups::put,
+            onFailure);
+      } catch (ClusterException e) {
+        onFailure.accept(e.getMessage());
+      }
+    }
+    groups.values().removeIf(List::isEmpty);
+    return groups;
+  }
+
+  private static KafkaCall<?, List<Commit>> fetch(String group, Predicate<String> topics) {
+    return KafkaCall.of(
+            new OffsetFetch.Request(group, null, List.of(), false), OffsetFetch.Response.class)
+        .versions(2, 7)
+        .map(
+            response -> {
+              ClusterException.check(
+                  response.errorCode(), null, "fetch the offsets of group " + group);
+              List<Commit> commits = new ArrayList<>();
+              for (var topic : response.topics()) {
+                for (var each : topic.partitions()) {
+                  if (each.committedOffset() >= 0 && topics.test(topic.name())) {
+                    commits.add(
+                        new Commit(
+                            topic.name(),
+                            each.partitionIndex(),
+                            each.committedOffset(),
+                            Objects.requireNonNullElse(each.metadata(), "")));
+                  }
+                }
+              }
+              return commits;
+            });
+  }
+
+  /**
+   * Commits offsets, at most at the copies' ends, and returns the failures. A group that has moved
+   * to the target is not taken back.
+   *
+   * @param isFinal whether the ends are exact, so that any offset beyond them is wrong
+   */
+  public List<String> write(
+      Map<String, List<Commit>> groups, Map<PartitionId, Long> ends, boolean isFinal) {
+    List<String> failures = new ArrayList<>();
+    Set<String> topics = ends.keySet().stream().map(PartitionId::topic).collect(Collectors.toSet());
+    Map<String, List<Commit>> present = read(target, topics::contains, failures::add);
+    if (!failures.isEmpty()) {
+      return failures;
+    }
+    copied.keySet().retainAll(groups.keySet());
+    Map<String, Map<PartitionId, Commit>> changes = new TreeMap<>();
+    Stream.concat(groups.keySet().stream(), present.keySet().stream())
+        .distinct()
+        .forEach(
+            group ->
+                changes.put(
+                    group,
+                    changes(
+                        group,
+                        groups.getOrDefault(group, List.of()),
+                        present.getOrDefault(group, List.of()),
+                        ends,
+                        isFinal)));
+    changes.values().removeIf(Map::isEmpty);
+    Map<String, Integer> coordinators = new TreeMap<>();
+    int broker = target.liveBrokers().stream().findFirst().orElse(-1);
+    forEach(
+        changes.keySet(),
+        group -> target.sendAsync(broker, findCoordinator(group), false),
+        coordinators::put,
+        failures::add);
+    forEach(
+        coordinators.keySet(),
+        group ->
+            target.sendAsync(
+                requireNonNull(coordinators.get(group)),
+                commit(group, requireNonNull(changes.get(group))),
+                false),
+        (group, error) -> {
+          if (error == ErrorCode.NONE) {
+            requireNonNull(changes.get(group))
+                .forEach((id, commit) -> copiedOf(group).put(id, commit.offset));
+          } else if (error == ErrorCode.UNKNOWN_MEMBER_ID) {
+            report.notice(
+                "Group "
+                    + group
+                    + " has members in the target, so its offsets there are left alone.");
+          } else {
+            failures.add(
+                ClusterException.describe(
+                    error.code(), null, "commit the offsets of group " + group + " in the target"));
+          }
+        },
+        failures::add);
+    return failures;
+  }
+
+  private Map<PartitionId, Long> copiedOf(String group) {
+    return copied.computeIfAbsent(group, key -> new HashMap<>());
+  }
+
+  private Map<PartitionId, Commit> changes(
+      String group,
+      List<Commit> source,
+      List<Commit> present,
+      Map<PartitionId, Long> ends,
+      boolean isFinal) {
+    Map<PartitionId, Commit> changes = new HashMap<>();
+    Map<PartitionId, Long> offsets = new HashMap<>();
+    for (Commit commit : present) {
+      long end = ends.getOrDefault(commit.id(), Long.MAX_VALUE);
+      if (isFinal && commit.offset > end) {
+        changes.put(commit.id(), new Commit(commit.topic, commit.partition, end, ""));
+      } else {
+        offsets.put(commit.id(), commit.offset);
+      }
+    }
+    for (Commit commit : source) {
+      PartitionId id = commit.id();
+      Long end = ends.get(id);
+      if (end == null) {
+        continue;
+      }
+      long wanted = Math.min(end, commit.offset);
+      long current = offsets.getOrDefault(id, -1L);
+      if (current == wanted) {
+        copiedOf(group).put(id, wanted);
+      } else if (current < wanted || current == copiedOf(group).getOrDefault(id, -1L)) {
+        changes.put(
+            id,
+            new Commit(
+                commit.topic,
+                commit.partition,
+                wanted,
+                wanted == commit.offset ? commit.metadata : ""));
+      } else if (current > commit.offset) {
+        report.notice(
+            "Group "
+                + group
+                + " is further in the target's topic "
+                + commit.topic
+                + " than in the source, and stays there.");
+      }
+    }
+    return changes;
+  }
+
+  private static KafkaCall<?, Integer> findCoordinator(String group) {
+    return KafkaCall.of(
+            new FindCoordinator.Request(group, (byte) 0, List.of()), FindCoordinator.Response.class)
+        .versions(1, 3)
+        .map(
+            response -> {
+              ClusterException.check(
+                  response.errorCode(),
+                  null,
+                  "find the coordinator of group " + group + " in the target");
+              return response.nodeId();
+            });
+  }
+
+  private static KafkaCall<?, ErrorCode> commit(String group, Map<PartitionId, Commit> commits) {
+    var topics =
+        PartitionId.byTopic(
+            commits,
+            (index, commit) ->
+                new OffsetCommit.Request.Partition(index, commit.offset, -1, -1, commit.metadata),
+            (name, partitions) -> new OffsetCommit.Request.Topic(name, Uuid.ZERO, partitions));
+    return KafkaCall.of(
+            new OffsetCommit.Request(group, -1, "", null, -1, topics), OffsetCommit.Response.class)
+        .versions(5, 9)
+        .map(
+            response ->
+                response.topics().stream()
+                    .flatMap(topic -> topic.partitions().stream())
+                    .map(partition -> ErrorCode.forCode(partition.errorCode()))
+                    .filter(error -> error != ErrorCode.NONE)
+                    .findFirst()
+                    .orElse(ErrorCode.NONE));
+  }
+
+  /** Pipelines one call for each group. */
+  private static <T> void forEach(
+      Collection<String> groups,
+      Function<String, CompletableFuture<T>> call,
+      BiConsumer<String, T> onResult,
+      Consumer<String> onFailure) {
+    for (List<String> some : ClusterTopics.batches(groups, GROUPS_IN_FLIGHT)) {
+      List<CompletableFuture<T>> results = some.stream().map(call).toList();
+      for (int i = 0; i < some.size(); i++) {
+        try {
+          onResult.accept(some.get(i), ClusterClient.await(results.get(i)));
+        } catch (ClusterException e) {
+          onFailure.accept(e.getMessage());
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,267 @@
+package io.castellan.server.copy;
+
+import static io.castellan.server.text.NumberAndTimeFormatter.count;
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.CreatePartitions;
+import io.castellan.kafka.protocol.message.CreateTopics;
+import io.castellan.kafka.protocol.message.CreateTopics.Request.CreatableTopic;
+import io.castellan.kafka.protocol.message.CreateTopics.Request.CreatableTopicConfig;
+import io.castellan.kafka.protocol.message.IncrementalAlterConfigs.Request.AlterableConfig;
+import io.castellan.server.config.TopicConfig;
+import io.castellan.server.copy.core.CopiedConfig;
+import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.KafkaCall;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/** Creates, marks and updates the topics that receive a copy. It never deletes one. */
+public final class TargetTopics {
+  /** KRaft refuses a request that makes more than 10,000 records. */
+  private static final int RECORDS_PER_REQUEST = 2_000;
+
+  private final ClusterClient client;
+  private final TargetOptions options;
+  private final boolean takesEmpty;
+  private final CopyReport report;
+  private final Map<String, String> marks = new HashMap<>();
+  private final SortedMap<String, String> refusals = new TreeMap<>();
+  private Map<String, TopicSpec> existing = Map.of();
+
+  /**
+   * The most that have been seen, so that a restarting broker does not lower a replication factor.
+   */
+  private int brokers;
+
+  /**
+   * Checks that the target can keep offsets.
+   *
+   * @param takesEmpty whether to use an unmarked topic that has never had a record
+   */
+  public TargetTopics(
+      ClusterClient client, TargetOptions options, boolean takesEmpty, CopyReport report) {
+    this.client = client;
+    this.options = options;
+    this.takesEmpty = takesEmpty;
+    this.report = report;
+    options.validate();
+    client.liveBrokers().forEach(broker -> ClusterSink.requireSupport(client, broker));
+  }
+
+  /** Returns a topic's {@code castellan.copy.of}. */
+  public String mark(String topic) {
+    return marks.getOrDefault(topic, "");
+  }
+
+  /** Returns whether a topic has been released since this object saw its mark. */
+  public boolean isPromoted(String name) {
+    TopicSpec topic = existing.get(name);
+    return marks.containsKey(name) && topic != null && topic.copyOf() == null;
+  }
+
+  /** Returns whether the last {@link #check} found a topic. */
+  public boolean existed(String name) {
+    return existing.containsKey(name);
+  }
+
+  /**
+   * Looks at the target, changes nothing, and returns the reason for each topic that it refuses.
+   */
+  public SortedMap<String, String> check(Map<String, TopicSpec> wanted) {
+    ClusterTopics target = ClusterTopics.describe(client, wanted::containsKey);
+    existing = target.topics();
+    brokers = Math.max(brokers, target.brokers());
+    refusals.clear();
+    refusals.putAll(target.failures());
+    Map<String, TopicSpec> unmarked = new TreeMap<>();
+    existing.forEach(
+        (name, topic) -> {
+          TopicSpec source = requireNonNull(wanted.get(name));
+          String mark = topic.copyOf();
+          if (mark != null && !source.hasOrigin(mark)) {
+            refuse(
+                name,
+                "is a copy of "
+                    + mark
+                    + ", but the source is "
+                    + source.origin()
+                    + ": it was recreated, or is another. Delete the target's topic to copy it again");
+          } else if (mark == null && (!takesEmpty || isPromoted(name))) {
+            refuse(
+                name,
+                "is not a copy, or has been promoted. If it has never had a record, --use-empty-topics takes it");
+          } else if (topic.partitions() > source.partitions()) {
+            refuse(name, "has more partitions than its source. Delete it to copy it again");
+          } else if (mark == null) {
+            unmarked.put(name, topic);
+          } else {
+            marks.put(name, mark);
+          }
+        });
+    refuseUnlessEmpty(unmarked);
+    return refusals;
+  }
+
+  private void refuse(String name, String reason) {
+    refusals.put(name, "The target's topic " + name + " " + reason + ".");
+  }
+
+  private void refuseUnlessEmpty(Map<String, TopicSpec> topics) {
+    ClusterLogs logs = new ClusterLogs(client, "target");
+    PartitionFailures failures = (id, e) -> refusals.put(id.topic(), id + ": " + e.getMessage());
+    logs.ends(logs.locate(TopicSpec.partitionsOf(topics), failures), failures)
+        .forEach(
+            (id, end) -> {
+              if (end > 0) {
+                refuse(id.topic(), "has other data. Delete it, or leave it out with --exclude");
+              }
+            });
+  }
+
+  /** Sets up the topics that {@link #check} has accepted, and returns all refusals. */
+  public SortedMap<String, String> apply(Map<String, TopicSpec> wanted)
+      throws InterruptedException {
+    List<CreatableTopic> created = new ArrayList<>();
+    Map<String, List<AlterableConfig>> changes = new TreeMap<>();
+    adopt(wanted);
+    wanted.forEach(
+        (name, source) -> {
+          TopicSpec topic = existing.get(name);
+          if (refusals.containsKey(name)) {
+            return;
+          }
+          if (topic == null) {
+            created.add(creation(name, source));
+          } else {
+            changes.put(name, changes(name, topic, config(name, source, topic.replicas())));
+            if (topic.partitions() < source.partitions()) {
+              grow(name, source.partitions());
+            }
+          }
+        });
+    changes.values().removeIf(List::isEmpty);
+    TopicMarks.alter(client, changes)
+        .forEach(
+            (name, failure) -> {
+              if (requireNonNull(existing.get(name)).copyOf() == null) {
+                refusals.put(name, failure);
+              } else {
+                report.notice(failure);
+              }
+            });
+    int largest =
+        created.stream()
+            .mapToInt(topic -> topic.numPartitions() + topic.configs().size())
+            .max()
+            .orElse(1);
+    ClusterTopics.batches(created, Math.max(1, RECORDS_PER_REQUEST / largest))
+        .forEach(some -> create(some, wanted));
+    return refusals;
+  }
+
+  /** Marks the empty topics, and lets go of one that a producer has reached first. */
+  private void adopt(Map<String, TopicSpec> wanted) throws InterruptedException {
+    Map<String, TopicSpec> empty = new TreeMap<>(existing);
+    empty
+        .entrySet()
+        .removeIf(each -> each.getValue().copyOf() != null || refusals.containsKey(each.getKey()));
+    if (!empty.isEmpty()) {
+      TopicMarks.set(client, empty.keySet(), name -> requireNonNull(wanted.get(name)).origin());
+      refuseUnlessEmpty(empty);
+      TopicMarks.release(client, empty.keySet().stream().filter(refusals::containsKey).toList());
+      empty.keySet().stream()
+          .filter(name -> !refusals.containsKey(name))
+          .forEach(name -> marks.put(name, requireNonNull(wanted.get(name)).origin()));
+    }
+  }
+
+  private Map<String, String> config(String name, TopicSpec source, int replicas) {
+    return CopiedConfig.of(
+        source.config(),
+        options.overrides,
+        replicas,
+        problem -> report.notice("Topic " + name + " is copied without a setting: " + problem));
+  }
+
+  private CreatableTopic creation(String name, TopicSpec source) {
+    short replicas =
+        options.replicas != null ? options.replicas : (short) Math.min(brokers, source.replicas());
+    if (options.replicas == null && replicas < source.replicas()) {
+      report.notice(
+          "The target has "
+              + count(brokers, "running broker")
+              + ", so topics get fewer replicas than in the source.");
+    }
+    List<CreatableTopicConfig> config = new ArrayList<>();
+    config.add(new CreatableTopicConfig(TopicConfig.COPY_KEY, source.origin()));
+    config(name, source, replicas)
+        .forEach((key, value) -> config.add(new CreatableTopicConfig(key, value)));
+    return new CreatableTopic(name, source.partitions(), replicas, List.of(), config);
+  }
+
+  private List<AlterableConfig> changes(String name, TopicSpec topic, Map<String, String> config) {
+    List<AlterableConfig> changes = new ArrayList<>();
+    for (String key : CopiedConfig.changed(topic.config(), config)) {
+      String current = topic.config().get(key);
+      if (topic.copyOf() != null
+          && !options.overrides.containsKey(key)
+          && CopiedConfig.deletes(key, current, config.get(key))) {
+        report.notice(
+            "Topic %s keeps %s=%s in the target, because the source's value could delete records. Change it with kafka-configs.sh if you want that."
+                .formatted(name, key, current));
+      } else {
+        changes.add(TopicMarks.change(key, config.get(key)));
+      }
+    }
+    return changes;
+  }
+
+  private void create(List<CreatableTopic> topics, Map<String, TopicSpec> wanted) {
+    var request = new CreateTopics.Request(topics, ClusterClient.ADMIN_TIMEOUT_MS, false);
+    for (var result :
+        client.sendToController(KafkaCall.of(request, CreateTopics.Response.class)).topics()) {
+      ErrorCode error = ErrorCode.forCode(result.errorCode());
+      // If another has created it meanwhile, its leaders check the mark.
+      if (error == ErrorCode.NONE
+          || error == ErrorCode.REQUEST_TIMED_OUT
+          || error == ErrorCode.TOPIC_ALREADY_EXISTS) {
+        marks.put(result.name(), requireNonNull(wanted.get(result.name())).origin());
+      } else {
+        refusals.put(
+            result.name(),
+            ClusterException.describe(
+                    result.errorCode(),
+                    result.errorMessage(),
+                    "create topic " + result.name() + " in the target")
+                + (error == ErrorCode.INVALID_CONFIG ? " --topic-config replaces a value." : ""));
+      }
+    }
+  }
+
+  private void grow(String name, int partitions) {
+    var request =
+        new CreatePartitions.Request(
+            List.of(new CreatePartitions.Request.Topic(name, partitions, null)),
+            ClusterClient.ADMIN_TIMEOUT_MS,
+            false);
+    var result =
+        client
+            .sendToController(KafkaCall.of(request, CreatePartitions.Response.class))
+            .results()
+            .get(0);
+    if (result.errorCode() != ErrorCode.NONE.code()) {
+      report.notice(
+          ClusterException.describe(
+              result.errorCode(),
+              result.errorMessage(),
+              "add partitions to topic " + name + " in the target"));
+    }
+  }
+}

@@ -1,0 +1,252 @@
+package io.castellan.server.copy.backup;
+
+import static io.castellan.server.text.NumberAndTimeFormatter.bytes;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.CreateAcls.Request.AclCreation;
+import io.castellan.server.copy.AclCopier;
+import io.castellan.server.copy.ClusterSource;
+import io.castellan.server.copy.ClusterTopics;
+import io.castellan.server.copy.Copier;
+import io.castellan.server.copy.CopyContext;
+import io.castellan.server.copy.CopyCursor;
+import io.castellan.server.copy.CopyRate;
+import io.castellan.server.copy.CopyReport;
+import io.castellan.server.copy.GroupOffsetCopier;
+import io.castellan.server.copy.GroupOffsetCopier.Commit;
+import io.castellan.server.copy.TopicChoice;
+import io.castellan.server.copy.backup.BackupManifest.Blob;
+import io.castellan.server.copy.core.TopicSpec;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.objectstore.ObjectStore;
+import io.castellan.server.objectstore.StoreConfig;
+import io.netty.buffer.Unpooled;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The command {@code castellan backup}. */
+@Command(
+    name = "castellan backup",
+    description = {
+      "Backs up a running cluster's topics, schemas, groups' offsets and ACLs. It copies only the records that the location lacks.",
+      "See also castellan backup list --help, castellan backup verify --help and castellan restore --help."
+    },
+    footer = CopyContext.EXIT_CODES)
+public final class BackupTool implements CopyContext.Action {
+  private static final String REMEDY =
+      "Add --forget with its name to back it up anew. The earlier backups keep the old one.";
+
+  @Option(
+      names = "--to",
+      required = true,
+      paramLabel = StoreOptions.LOCATION,
+      description = "An existing directory or bucket")
+  String to = "";
+
+  @Mixin StoreOptions store;
+  @Mixin ServerOptions servers = new ServerOptions();
+  @Mixin TopicChoice topics = new TopicChoice();
+  @Mixin CopyRate rate = new CopyRate();
+
+  @Option(
+      names = "--skip-gaps",
+      arity = "0",
+      description = "Go on if records have been deleted that no backup has")
+  boolean skipsGaps;
+
+  @Option(
+      names = "--forget",
+      paramLabel = "TOPIC",
+      split = ",",
+      description =
+          "Do not continue these topics of the earlier backups, because they were deleted or recreated")
+  List<String> forgotten = new ArrayList<>();
+
+  private final List<String> problems = new ArrayList<>();
+
+  private BackupTool(StoreOptions store) {
+    this.store = store;
+  }
+
+  /** Runs {@code backup}, one of its subcommands, or {@code restore}, and returns the exit code. */
+  public static int run(
+      String command,
+      List<String> args,
+      Function<StoreConfig, ObjectStore> s3,
+      PrintStream out,
+      PrintStream err)
+      throws InterruptedException {
+    StoreOptions store = new StoreOptions(s3);
+    if (command.equals("restore")) {
+      return CopyContext.run(new RestoreTool(store), args, out, err);
+    }
+    String first = args.isEmpty() ? "" : args.get(0);
+    return first.equals("list") || first.equals("verify")
+        ? CopyContext.run(
+            new BackupInspector(store, first.equals("verify")),
+            args.subList(1, args.size()),
+            out,
+            err)
+        : CopyContext.run(new BackupTool(store), args, out, err);
+  }
+
+  @Override
+  public boolean run(CopyContext context) throws IOException, InterruptedException {
+    CopyReport report = context.report();
+    var policy = new Copier.Policy(false, skipsGaps, rate.bytesPerSecond(), REMEDY);
+    long patienceMs = servers.patienceMs();
+    Predicate<String> chosen = topics.filter(TopicChoice::isInternal);
+    BackupStore backups = store.open(to, context);
+    ClusterClient client = servers.kafka(context);
+    ClusterTopics found = ClusterTopics.describe(client, chosen);
+    BackupWriter writer = new BackupWriter(backups, found.clusterId());
+    Map<String, TopicSpec> copied = define(found, writer, report);
+
+    // Before the records, so that no group is ahead of them.
+    var extras =
+        new BackupManifest.Extras(
+            groups(client, copied.keySet(), writer),
+            acls(client, chosen, report),
+            definitions(writer),
+            znodes(writer, context));
+    Copier copier =
+        new Copier(
+            new ClusterSource(client, copied::get, policy.bytesPerSecond(), context.resources()),
+            writer,
+            policy,
+            report);
+    // The schemas come last, so that every record has its own.
+    for (boolean schemas : List.of(false, true)) {
+      copier.assign(
+          TopicSpec.partitionsOf(copied).stream()
+              .filter(id -> id.topic().equals(TopicChoice.SCHEMAS) == schemas)
+              .toList());
+      Set<CopyCursor> incomplete = new LinkedHashSet<>(copier.finish(patienceMs));
+      incomplete.forEach(cursor -> problems.add(cursor.toString()));
+      copier.cursors().stream()
+          .filter(cursor -> !incomplete.contains(cursor))
+          .forEach(cursor -> writer.setStart(cursor.id, cursor.sourceStart()));
+    }
+    BackupManifest backup = writer.finish(extras, problems);
+    problems.forEach(report::notice);
+    report.line(
+        BackupInspector.describe(backup) + " It added " + bytes(copier.copiedBytes()) + ".");
+    return problems.isEmpty();
+  }
+
+  /** Returns the topics to copy. */
+  private Map<String, TopicSpec> define(ClusterTopics found, BackupWriter writer, CopyReport report)
+      throws IOException {
+    forgotten.forEach(writer.topics()::remove);
+    problems.addAll(found.failures().values());
+    for (String name : topics.named()) {
+      if (!found.topics().containsKey(name) && !found.failures().containsKey(name)) {
+        problems.add("The cluster has no topic " + name + " that this user may describe.");
+      }
+    }
+    if (found.topics().isEmpty() && servers.amqp == null && servers.zooKeeper == null) {
+      throw new IOException(
+          problems.isEmpty()
+              ? "The cluster has no such topic that this user may describe, so there is nothing to back up."
+              : problems.get(0));
+    }
+    writer.topics().stream()
+        .filter(name -> !found.topics().containsKey(name))
+        .forEach(
+            name ->
+                report.notice(
+                    "Topic "
+                        + name
+                        + " is gone or not chosen. It stays in the backup as it was, until --forget names it."));
+    Map<String, TopicSpec> copied = new TreeMap<>();
+    found
+        .topics()
+        .forEach(
+            (name, spec) -> {
+              if (writer.define(name, spec)) {
+                copied.put(name, spec);
+              } else {
+                problems.add("Topic " + name + " was recreated. " + REMEDY);
+              }
+            });
+    return copied;
+  }
+
+  /**
+   * Kafka deletes a topic's offsets with it, so those of a topic that is not copied are the earlier
+   * ones.
+   */
+  private Map<String, List<Commit>> groups(
+      ClusterClient client, Set<String> copied, BackupWriter writer) throws InterruptedException {
+    Map<String, List<Commit>> groups = new TreeMap<>();
+    problems.addAll(
+        CopyContext.retry(
+            servers.patienceMs(),
+            () -> {
+              List<String> failures = new ArrayList<>();
+              groups.putAll(GroupOffsetCopier.read(client, copied::contains, failures::add));
+              return failures;
+            }));
+    writer
+        .earlier()
+        .groups()
+        .forEach(
+            (group, commits) ->
+                commits.stream()
+                    .filter(
+                        commit ->
+                            !copied.contains(commit.topic())
+                                && writer.topics().contains(commit.topic()))
+                    .forEach(
+                        commit ->
+                            groups.computeIfAbsent(group, key -> new ArrayList<>()).add(commit)));
+    return groups;
+  }
+
+  private List<AclCreation> acls(
+      ClusterClient client, Predicate<String> chosen, CopyReport report) {
+    try {
+      return AclCopier.read(client, chosen, "cluster");
+    } catch (ClusterException e) {
+      if (e.error().isRetriable()) {
+        problems.add(e.getMessage());
+      } else if (e.error() != ErrorCode.SECURITY_DISABLED) {
+        report.notice(e.getMessage());
+      }
+      return List.of();
+    }
+  }
+
+  private @Nullable Blob definitions(BackupWriter writer) {
+    DefinitionsApi api = servers.amqp();
+    try {
+      return api == null ? null : writer.add(Unpooled.wrappedBuffer(api.export()));
+    } catch (IOException e) {
+      problems.add(String.valueOf(e.getMessage()));
+      return null;
+    }
+  }
+
+  private List<Blob> znodes(BackupWriter writer, CopyContext context) throws IOException {
+    ZnodeCopier tree = servers.zooKeeper(context);
+    try {
+      return tree == null ? List.of() : tree.save(writer);
+    } catch (ClusterException e) {
+      problems.add(e.getMessage());
+      return List.of();
+    }
+  }
+}

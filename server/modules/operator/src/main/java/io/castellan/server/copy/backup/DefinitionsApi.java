@@ -1,0 +1,91 @@
+package io.castellan.server.copy.backup;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.HttpUrl;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.server.http.BlockingHttpClient;
+import io.castellan.server.json.JsonMappers;
+import io.castellan.server.tls.TlsContext;
+import io.netty.buffer.ByteBuf;
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/** Exports and imports AMQP's definitions through the management API. */
+final class DefinitionsApi {
+  private static final int TIMEOUT_MS = 300_000;
+  private static final int MAX_BYTES = 64 << 20;
+
+  private final HttpUrl url;
+  private final @Nullable TlsContext tls;
+  private final String login;
+
+  DefinitionsApi(String address, Map<String, String> config) {
+    url = parse(address);
+    tls = url.secure() ? TlsContext.open(KafkaClientSecurityConfig.readTls(config)) : null;
+    login =
+        AuthorizationHeader.basic(
+            config.getOrDefault("amqp.user", "guest")
+                + ":"
+                + config.getOrDefault("amqp.password", "guest"));
+  }
+
+  private static HttpUrl parse(String address) {
+    try {
+      HttpUrl url = HttpUrl.of(new URI(address));
+      if (url != null && url.userInfo() == null) {
+        return url;
+      }
+    } catch (URISyntaxException e) {
+      // Its message has the value, which may hold a password.
+    }
+    throw new ConfigException(
+        "--amqp must be http[s]://HOST:PORT. Put amqp.user and amqp.password into the file of --command-config");
+  }
+
+  byte[] export() throws IOException {
+    String json = send("GET", null);
+    if (!JsonMappers.readOrMissing(JsonMappers.STRICT, json).has("vhosts")) {
+      throw new IOException(url + " did not answer with definitions. Is that the management port?");
+    }
+    return json.getBytes(UTF_8);
+  }
+
+  void load(ByteBuf json) throws IOException {
+    send("POST", json.toString(UTF_8));
+  }
+
+  private String send(String method, @Nullable String json) throws IOException {
+    try (var client = new BlockingHttpClient(tls, TIMEOUT_MS, MAX_BYTES)) {
+      var response =
+          client.send(
+              method,
+              url,
+              url.target().replaceFirst("(/api)?/?$", "/api/definitions"),
+              Map.of("Authorization", login, "Content-Type", "application/json"),
+              json);
+      if (response.status() == 401 || response.status() == 403) {
+        throw new IOException(
+            "the login was refused. Set an administrator's amqp.user and amqp.password in the file of --command-config");
+      } else if (response.body() == null) {
+        throw new IOException("they are larger than 64 MiB");
+      } else if (!response.isSuccess()) {
+        throw new IOException(
+            "status "
+                + response.status()
+                + " "
+                + JsonMappers.readOrMissing(JsonMappers.STRICT, response.body())
+                    .path("reason")
+                    .asText());
+      }
+      return response.body();
+    } catch (IOException e) {
+      throw new IOException("Cannot copy AMQP's definitions at " + url + ": " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,72 @@
+package io.castellan.server.copy.backup;
+
+import io.castellan.server.config.ConfigException;
+import io.castellan.server.config.KafkaClientSecurityConfig;
+import io.castellan.server.copy.CopyContext;
+import io.castellan.server.objectstore.DirectoryStore;
+import io.castellan.server.objectstore.ObjectStore;
+import io.castellan.server.objectstore.StoreConfig;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** Opens the store that a command names. */
+final class StoreOptions {
+  static final String LOCATION = "DIRECTORY|s3://BUCKET/PREFIX";
+
+  private static final Pattern S3 = Pattern.compile("s3://([\\w.-]+)(?:/+(.*?))?/*");
+
+  @Option(
+      names = "--store-config",
+      paramLabel = "FILE",
+      description =
+          "For S3, the keys of tiered storage, such as s3.endpoint.url, with or without rsm.config.storage. (default: the AWS_* variables)")
+  @Nullable Path config;
+
+  private final Function<StoreConfig, ObjectStore> s3;
+
+  StoreOptions(Function<StoreConfig, ObjectStore> s3) {
+    this.s3 = s3;
+  }
+
+  BackupStore open(String location, CopyContext context) {
+    Matcher url = S3.matcher(location);
+    if (!url.matches()) {
+      if (location.isBlank() || location.contains("://")) {
+        throw new ConfigException(
+            "A backup's location must be a directory, or s3://BUCKET/PREFIX without credentials");
+      }
+      return new BackupStore(context.resources().add(new DirectoryStore(Path.of(location))), "");
+    }
+    Map<String, String> keys = new HashMap<>();
+    Map<String, String> env = System.getenv();
+    keys.put(
+        "storage.s3.region",
+        env.getOrDefault("AWS_REGION", env.getOrDefault("AWS_DEFAULT_REGION", "us-east-1")));
+    if (config != null) {
+      KafkaClientSecurityConfig.entries(config)
+          .forEach(
+              (key, value) ->
+                  keys.put(
+                      "storage." + key.replaceFirst("^(rsm\\.config\\.)?storage\\.", ""), value));
+    }
+    keys.put("storage.s3.bucket.name", url.group(1));
+    StoreConfig settings = new StoreConfig(keys);
+    ObjectStore store = context.resources().add(s3.apply(settings));
+    // A misspelled endpoint would send the backup to AWS.
+    for (String key : settings.unused()) {
+      if (key.matches("storage\\.(s3|aws)\\..*")) {
+        throw new ConfigException(
+            config + " has the unknown key " + key.substring(key.indexOf('.') + 1));
+      }
+    }
+    String prefix = Objects.requireNonNullElse(url.group(2), "");
+    return new BackupStore(store, prefix.isEmpty() ? "" : prefix + "/");
+  }
+}

@@ -1,0 +1,176 @@
+package io.castellan.server.copy.core;
+
+import static java.util.Objects.requireNonNull;
+
+import io.castellan.kafka.protocol.message.Fetch.Response.AbortedTransaction;
+import io.castellan.kafka.protocol.record.ControlRecord;
+import io.castellan.kafka.protocol.record.EntryReader;
+import io.castellan.kafka.protocol.record.InvalidRecordException;
+import io.castellan.kafka.protocol.record.Record;
+import io.castellan.kafka.protocol.record.RecordBatch;
+import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.kafka.protocol.record.Records;
+import io.castellan.kafka.protocol.record.TimestampType;
+import io.castellan.server.kafkaclient.CopyAppend;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import java.util.Comparator;
+import java.util.HashSet;
+import java.util.List;
+import java.util.PriorityQueue;
+import java.util.Set;
+
+/**
+ * Turns a source's batches into those of its copy. Committed batches lose their producer and are
+ * otherwise kept byte for byte. Only an old format, or a batch that the range cuts, is compressed
+ * again.
+ *
+ * <p>Markers, aborted batches and compaction's gaps become empty batches. The copy then has no hole
+ * that recovery could take for damage, and ends where its source does.
+ */
+public final class ChunkBuilder {
+  static final int MAX_RECORD_BYTES = 128 << 20;
+
+  private final OffsetRange range;
+  private final ByteBuf out;
+  private final PriorityQueue<AbortedTransaction> laterAborts =
+      new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
+  private final Set<Long> abortedProducers = new HashSet<>();
+  private long written;
+  private long maxTimestamp = RecordBatch.NO_TIMESTAMP;
+
+  private ChunkBuilder(OffsetRange range, int bytes) {
+    this.range = range;
+    this.out = Unpooled.buffer(bytes);
+    this.written = range.from();
+  }
+
+  /** Returns the copy of a range, as far as the complete batches reach. */
+  public static Chunk build(ByteBuf fetched, List<AbortedTransaction> aborted, OffsetRange range)
+      throws InvalidRecordException {
+    ChunkBuilder builder = new ChunkBuilder(range, fetched.readableBytes());
+    builder.laterAborts.addAll(aborted);
+    return builder.copy(new Records().wrap(fetched));
+  }
+
+  /** Returns a chunk without records. */
+  public static Chunk gap(long from, long to) {
+    return new ChunkBuilder(new OffsetRange(from, to), 0).finish(to, CopyTail.UNKNOWN);
+  }
+
+  private Chunk copy(Records entries) throws InvalidRecordException {
+    long reached = range.from();
+    long omittedAt = CopyTail.UNKNOWN;
+    while (reached < range.to() && entries.next()) {
+      entries.ensureValid();
+      RecordBatch batch = entries.magic() == RecordBatch.MAGIC ? entries.batch() : null;
+      boolean omitted = batch != null && isOmitted(batch);
+      long end = entries.lastOffset() + 1;
+      if (end <= reached) {
+        continue;
+      }
+      omittedAt = CopyTail.UNKNOWN;
+      if (batch != null && omitted) {
+        if (batch.recordsCount() > 0 && batch.baseOffset() < range.to()) {
+          omittedAt = batch.maxTimestamp();
+        }
+      } else if (batch != null && batch.baseOffset() >= reached && end <= range.to()) {
+        fill(batch.baseOffset(), CopyTail.UNKNOWN);
+        int start = out.writerIndex();
+        entries.copyTo(out);
+        RecordBatch copy = new RecordBatch().wrap(out, start);
+        copy.clearProducer();
+        onWritten(copy);
+      } else {
+        rewrite(entries, reached);
+      }
+      reached = Math.min(end, range.to());
+    }
+    return finish(reached, omittedAt);
+  }
+
+  /** Follows the aborted transactions as a consumer does (KIP-98). */
+  private boolean isOmitted(RecordBatch batch) throws InvalidRecordException {
+    while (!laterAborts.isEmpty() && laterAborts.element().firstOffset() <= batch.lastOffset()) {
+      abortedProducers.add(laterAborts.remove().producerId());
+    }
+    if (batch.isControl()) {
+      ControlRecord marker = ControlRecord.of(batch);
+      if (marker != null && marker.type() == ControlRecord.Type.ABORT) {
+        abortedProducers.remove(batch.producerId());
+      }
+      return true;
+    }
+    return batch.recordsCount() == 0
+        || (batch.isTransactional() && abortedProducers.contains(batch.producerId()));
+  }
+
+  private void rewrite(Records entry, long from) throws InvalidRecordException {
+    boolean legacy = entry.magic() < RecordBatch.MAGIC;
+    RecordBatchBuilder builder = null;
+    try (EntryReader reader = new EntryReader(MAX_RECORD_BYTES)) {
+      for (reader.open(entry); reader.next(); ) {
+        Record record = reader.record();
+        if (record.offset() < from || record.offset() >= range.to()) {
+          continue;
+        }
+        if (builder == null) {
+          fill(record.offset(), CopyTail.UNKNOWN);
+          builder =
+              new RecordBatchBuilder(out)
+                  .baseOffset(written)
+                  .compression(
+                      requireNonNull(
+                          legacy ? entry.legacy().compression() : entry.batch().compression()));
+          if ((legacy ? entry.legacy().timestampType() : entry.batch().timestampType())
+              == TimestampType.LOG_APPEND_TIME) {
+            builder.logAppendTime(entry.maxTimestamp());
+          }
+        }
+        builder.lastOffsetDelta(Math.toIntExact(record.offset() - written) - 1).append(record);
+      }
+    } finally {
+      if (builder != null) {
+        onWritten(builder.finish());
+      }
+    }
+  }
+
+  private void onWritten(RecordBatch batch) {
+    written = batch.nextOffset();
+    maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
+  }
+
+  private void fill(long to, long fingerprint) {
+    while (written < to) {
+      int span = (int) Math.min(to - written, CopyAppend.MAX_GAP);
+      onWritten(
+          new RecordBatchBuilder(out)
+              .baseOffset(written)
+              .lastOffsetDelta(span - 1)
+              .finishEmpty(written + span == to ? fingerprint : CopyTail.UNKNOWN));
+    }
+  }
+
+  private Chunk finish(long to, long fingerprint) {
+    fill(to, fingerprint);
+    return new Chunk(range.from(), to, maxTimestamp, out);
+  }
+
+  /** Returns the offset of the first record that is later than a time, or -1. */
+  public static long firstAfter(ByteBuf batches, long from, long timestamp)
+      throws InvalidRecordException {
+    try (EntryReader reader = new EntryReader(MAX_RECORD_BYTES)) {
+      for (Records entries = new Records().wrap(batches); entries.next(); ) {
+        if (entries.maxTimestamp() > timestamp) {
+          for (reader.open(entries); reader.next(); ) {
+            if (reader.record().offset() >= from && reader.record().timestamp() > timestamp) {
+              return reader.record().offset();
+            }
+          }
+        }
+      }
+    }
+    return -1;
+  }
+}
