@@ -303,6 +303,23 @@ public final class CastellanProcessLauncher {
     }
   }
 
+  /** Starts a command of {@code bin/castellan}, such as {@code mirror}, without waiting for it. */
+  public static ServerProcess startTool(Path directory, String... arguments) {
+    String script = System.getProperty("castellan.command", "");
+    List<String> command =
+        new ArrayList<>(
+            script.isEmpty()
+                ? JavaCommandBuilder.command(
+                    JavaCommandBuilder.LIGHTWEIGHT_OPTIONS,
+                    classPath(),
+                    "io.castellan.server.main.KafkaTools",
+                    List.of())
+                : List.of(script));
+    command.addAll(List.of(arguments));
+    return ServerProcess.start(
+        arguments[0], command, directory, Map.of(), () -> true, START_TIMEOUT);
+  }
+
   /** Returns the Castellan server's class path. */
   static String classPath() {
     Path file =

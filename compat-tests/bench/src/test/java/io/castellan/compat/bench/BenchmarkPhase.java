@@ -118,6 +118,10 @@ enum BenchmarkPhase {
   TIERED(TieredBenchmark::measure, Selection.ONLY_BY_NAME),
   /** Measures the reassignment planner, and prints a table of its own. */
   PLANNER(run -> PlannerBenchmark.measure(), Selection.ONLY_BY_NAME),
+  /** Compares the mirror with MirrorMaker 2. */
+  MIRROR(MirrorBenchmark::measure, Selection.ONLY_BY_NAME),
+  /** Measures a mirror of 10,000 partitions. */
+  MIRROR_PARTITIONS(MirrorBenchmark::measureMany, Selection.ONLY_BY_NAME),
   /** Runs all of the scale benchmarks, which are the SCALE_ constants below. */
   SCALE(ScaleBenchmark::measureAll, Selection.ONLY_BY_NAME),
   /** Measures 10,000 and 100,000 partitions on a broker, in topics of two partitions. */

@@ -253,7 +253,7 @@ public final class RecordBatchBuilder {
   }
 
   /**
-   * Finishes a batch that has offsets but no records, like those that compaction leaves.
+   * Finishes a batch that has one offset and no records, like those that compaction leaves.
    *
    * @param tag stored as the base timestamp, which no reader uses without records
    */
@@ -261,6 +261,7 @@ public final class RecordBatchBuilder {
     requireEmpty();
     finished = true;
     baseTimestamp = tag;
+    lastOffsetDelta = 0;
     return writeHeader();
   }
 

@@ -1,5 +1,6 @@
 package io.castellan.server.kafkaclient;
 
+import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.netty.buffer.ByteBuf;
@@ -10,11 +11,11 @@ import org.jspecify.annotations.Nullable;
  * Appends another log's batches at their own offsets. This is Castellan's extension of Produce for
  * mirrors and restores.
  *
- * <p>The records start with an empty batch that is not stored. Its partition leader epoch is {@link
- * #MARK}, its base offset is where the log must end, and its base timestamp is a hash of the
- * topic's {@code castellan.copy.of}. The other batches continue the log without a gap, have no
- * producer, and may be empty. In a log that ends at 0 they may start anywhere, and so then does the
- * log. The writer needs Alter on the topic, besides Write.
+ * <p>The records start with an empty batch that is not stored. Its base timestamp is a hash of the
+ * topic's {@code castellan.copy.of}. If its partition leader epoch is {@link #NEXT}, the log must
+ * end at its base offset. With {@link #FIRST} the log must end at 0, and starts anew at that
+ * offset. The other batches ascend from there, with any gaps, and have no producer. The writer
+ * needs Alter on the topic, besides Write.
  *
  * <p>A writer first asks each broker for {@link #VERSION_KEY}. If one without the extension takes
  * that broker's place, it refuses the empty batch.
@@ -25,19 +26,23 @@ public final class CopyAppend {
 
   public static final String VERSION = "1";
 
-  /** The most offsets that an empty batch spans, well within what a segment can index. */
+  /** The most offsets between two batches, well within what a segment can index. */
   public static final int MAX_GAP = 1 << 30;
 
-  private static final int MARK = Integer.MIN_VALUE + 1;
+  /** The only control record in a copy. Without a producer, it ends no transaction. */
+  public static final ControlRecord MARKER = new ControlRecord(ControlRecord.Type.COMMIT, 0);
+
+  private static final int NEXT = Integer.MIN_VALUE + 1;
+  private static final int FIRST = Integer.MIN_VALUE + 2;
 
   private CopyAppend() {}
 
   /** Returns the records for {@link TopicCalls#produce}. */
-  public static ByteBuf of(String copyOf, long expectedEnd, ByteBuf batches) {
+  public static ByteBuf of(String copyOf, long from, boolean isFirst, ByteBuf batches) {
     ByteBuf header = Unpooled.buffer(RecordBatch.HEADER_SIZE);
     new RecordBatchBuilder(header)
-        .baseOffset(expectedEnd)
-        .leaderEpoch(MARK)
+        .baseOffset(from)
+        .leaderEpoch(isFirst ? FIRST : NEXT)
         .finishEmpty(copyOf.hashCode());
     return Unpooled.wrappedBuffer(header, batches);
   }
@@ -47,12 +52,16 @@ public final class CopyAppend {
       return false;
     }
     RecordBatch header = header(records);
-    return header.partitionLeaderEpoch() == MARK
+    return (header.partitionLeaderEpoch() == NEXT || header.partitionLeaderEpoch() == FIRST)
         && header.magic() == RecordBatch.MAGIC
         && header.sizeInBytes() == RecordBatch.HEADER_SIZE;
   }
 
   public static long expectedEnd(ByteBuf records) {
+    return header(records).partitionLeaderEpoch() == FIRST ? 0 : from(records);
+  }
+
+  public static long from(ByteBuf records) {
     return header(records).baseOffset();
   }
 

@@ -143,11 +143,8 @@ public final class ClusterLogs {
   /**
    * Returns the fingerprints of the offsets before these ends. Each takes a request, since only the
    * first partition of a response is sure to get a whole batch.
-   *
-   * @param isCopy whether the batches are a copy's already
    */
-  Map<PartitionId, Long> fingerprints(
-      Map<PartitionId, Long> ends, boolean isCopy, PartitionFailures failures) {
+  Map<PartitionId, Long> fingerprints(Map<PartitionId, Long> ends, PartitionFailures failures) {
     Map<PartitionId, Long> fingerprints = new HashMap<>();
     for (List<PartitionId> led : byLeader(ends.keySet()).values()) {
       ClusterException unreachable = null;
@@ -158,7 +155,7 @@ public final class ClusterLogs {
               id,
               unreachable != null
                   ? CompletableFuture.failedFuture(unreachable)
-                  : fingerprint(id, requireNonNull(ends.get(id)), isCopy));
+                  : fingerprint(id, requireNonNull(ends.get(id))));
         }
         for (var each : pending.entrySet()) {
           try {
@@ -173,7 +170,7 @@ public final class ClusterLogs {
     return fingerprints;
   }
 
-  private CompletableFuture<Long> fingerprint(PartitionId id, long end, boolean isCopy) {
+  private CompletableFuture<Long> fingerprint(PartitionId id, long end) {
     var from = new TopicCalls.From(id.topic(), id.partition(), end - 1, 1, leader(id).epoch, -1);
     return send(
         leader(id).brokerId,
@@ -203,11 +200,8 @@ public final class ClusterLogs {
                               "read offset " + (end - 1) + " in");
                         }
                         return CopyTail.fingerprintOf(
-                            isCopy
-                                ? batches
-                                : ChunkBuilder.build(
-                                        batches, aborted, new OffsetRange(end - 1, end))
-                                    .batches(),
+                            ChunkBuilder.build(batches, aborted, new OffsetRange(end - 1, end))
+                                .batches(),
                             end - 1);
                       });
                 }));

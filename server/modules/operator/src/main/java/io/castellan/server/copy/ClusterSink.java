@@ -81,7 +81,7 @@ public final class ClusterSink implements BatchSink {
                 ends.put(id, end);
               }
             });
-    logs.fingerprints(ends, true, failures)
+    logs.fingerprints(ends, failures)
         .forEach(
             (id, fingerprint) ->
                 tails.put(id, new CopyTail(requireNonNull(ends.get(id)), fingerprint, false)));
@@ -102,7 +102,10 @@ public final class ClusterSink implements BatchSink {
                 records.put(
                     id,
                     CopyAppend.of(
-                        marks.apply(id.topic()), append.expectedEnd(), append.chunk().batches()));
+                        marks.apply(id.topic()),
+                        append.chunk().from(),
+                        append.expectedEnd() == 0,
+                        append.chunk().batches()));
               }
               responses.add(
                   logs.send(broker, TopicCalls.produce(records, ClusterClient.ADMIN_TIMEOUT_MS))

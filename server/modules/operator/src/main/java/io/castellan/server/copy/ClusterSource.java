@@ -103,7 +103,7 @@ public final class ClusterSource implements BatchSource {
             overlaps.put(id, copyEnd);
           }
         });
-    fingerprints.putAll(logs.fingerprints(overlaps, false, failures));
+    fingerprints.putAll(logs.fingerprints(overlaps, failures));
     Map<PartitionId, SourceLog> opened = new HashMap<>();
     fingerprints.forEach(
         (id, fingerprint) ->

@@ -20,7 +20,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
@@ -59,9 +58,9 @@ public final class GroupOffsetCopier {
    * Returns the offsets in some topics, by group. It sends no FindCoordinator, which could create
    * the offsets topic.
    */
-  public static SortedMap<String, List<Commit>> read(
+  public static Map<String, List<Commit>> read(
       ClusterClient client, Predicate<String> topics, Consumer<String> onFailure) {
-    SortedMap<String, List<Commit>> groups = new TreeMap<>();
+    Map<String, List<Commit>> groups = new TreeMap<>();
     Metadata.Response metadata = client.metadata(List.of("__consumer_offsets"));
     if (metadata.topics().stream()
         .flatMap(topic -> topic.partitions().stream())

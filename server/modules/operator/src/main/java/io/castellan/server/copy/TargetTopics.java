@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.SortedMap;
 import java.util.TreeMap;
 
 /** Creates, marks and updates the topics that receive a copy. It never deletes one. */
@@ -32,7 +31,7 @@ public final class TargetTopics {
   private final boolean takesEmpty;
   private final CopyReport report;
   private final Map<String, String> marks = new HashMap<>();
-  private final SortedMap<String, String> refusals = new TreeMap<>();
+  private final Map<String, String> refusals = new TreeMap<>();
   private Map<String, TopicSpec> existing = Map.of();
 
   /**
@@ -74,7 +73,7 @@ public final class TargetTopics {
   /**
    * Looks at the target, changes nothing, and returns the reason for each topic that it refuses.
    */
-  public SortedMap<String, String> check(Map<String, TopicSpec> wanted) {
+  public Map<String, String> check(Map<String, TopicSpec> wanted) {
     ClusterTopics target = ClusterTopics.describe(client, wanted::containsKey);
     existing = target.topics();
     brokers = Math.max(brokers, target.brokers());
@@ -126,8 +125,7 @@ public final class TargetTopics {
   }
 
   /** Sets up the topics that {@link #check} has accepted, and returns all refusals. */
-  public SortedMap<String, String> apply(Map<String, TopicSpec> wanted)
-      throws InterruptedException {
+  public Map<String, String> apply(Map<String, TopicSpec> wanted) throws InterruptedException {
     List<CreatableTopic> created = new ArrayList<>();
     Map<String, List<AlterableConfig>> changes = new TreeMap<>();
     adopt(wanted);

@@ -1,6 +1,7 @@
 package io.castellan.server.kafka.log;
 
 import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.record.ControlRecord;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordReader;
@@ -66,7 +67,8 @@ final class CopyLogAppender {
     }
     ByteBuf batches = CopyAppend.batches(buffer);
     try {
-      long first = validate(batches, expected);
+      long first = CopyAppend.from(buffer);
+      validate(batches, first);
       if (first > expected) {
         log.truncateFullyAndStartAt(first, nowMs);
       }
@@ -80,10 +82,9 @@ final class CopyLogAppender {
     }
   }
 
-  /** Returns the first offset. */
-  private long validate(ByteBuf batches, long logEnd) throws InvalidRecordException {
+  private void validate(ByteBuf batches, long first) throws InvalidRecordException {
     require(records.wrap(batches).next(), "is missing");
-    long first = logEnd == 0 ? records.baseOffset() : logEnd;
+
     long next = first;
     try (var reader =
         new RecordReader(
@@ -94,14 +95,16 @@ final class CopyLogAppender {
         RecordBatch batch = records.batch();
         batch.ensureValid();
         require(
-            batch.baseOffset() == next
-                && next >= 0
-                && next < MAX_OFFSET
-                && batch.lastOffsetDelta() >= 0,
+            next >= 0
+                && batch.baseOffset() >= next
+                && batch.baseOffset() < MAX_OFFSET
+                && batch.lastOffsetDelta() >= 0
+                && batch.lastOffset() - next <= Integer.MAX_VALUE,
             "does not continue the log");
+        require(!batch.hasProducerId() && !batch.isTransactional(), "has a producer");
         require(
-            !batch.hasProducerId() && !batch.isTransactional() && !batch.isControl(),
-            "has a producer");
+            !batch.isControl() || CopyAppend.MARKER.equals(ControlRecord.of(batch)),
+            "is not a commit marker");
         int previous = -1;
         for (reader.open(batch); reader.next(); ) {
           int delta = reader.record().offsetDelta();
@@ -112,7 +115,6 @@ final class CopyLogAppender {
       } while (records.next());
     }
     require(records.trailingBytes() == 0, "is incomplete");
-    return first;
   }
 
   private void require(boolean condition, String problem) throws InvalidRecordException {

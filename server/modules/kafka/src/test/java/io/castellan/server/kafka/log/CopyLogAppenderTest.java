@@ -58,14 +58,18 @@ class CopyLogAppenderTest {
 
   private static ByteBuf gap(long offset, int span) {
     return new RecordBatchBuilder(Unpooled.buffer())
-        .baseOffset(offset)
-        .lastOffsetDelta(span - 1)
+        .baseOffset(offset + span - 1)
         .finishEmpty(-1)
         .buffer();
   }
 
   private ErrorCode append(long end, ByteBuf... batches) {
-    ByteBuf records = CopyAppend.of(SOURCE, end, Unpooled.copiedBuffer(batches));
+    ByteBuf records =
+        CopyAppend.of(
+            SOURCE,
+            end == 0 ? batches[0].getLong(0) : end,
+            end == 0,
+            Unpooled.copiedBuffer(batches));
     Stream.of(batches).forEach(ByteBuf::release);
     return copy.log.append(records, 7, NOW, AppendOrigin.COPY).error();
   }
@@ -113,7 +117,17 @@ class CopyLogAppenderTest {
     assertEquals(ErrorCode.NONE, append(0, at(10, "a")));
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, append(0, at(20, "b")));
     assertEquals(ErrorCode.INVALID_RECORD, append(11));
-    assertEquals(ErrorCode.INVALID_RECORD, append(11, at(12, "b")));
+    assertEquals(ErrorCode.INVALID_RECORD, append(11, at(5_000_000_000L, "b")));
+    assertEquals(
+        ErrorCode.INVALID_RECORD,
+        append(
+            11,
+            new RecordBatchBuilder(Unpooled.buffer())
+                .baseOffset(11)
+                .control()
+                .append(0, null, null)
+                .finish()
+                .buffer()));
     assertEquals(ErrorCode.INVALID_RECORD, append(11, at(11, "b"), at(11, "c")));
     assertEquals(ErrorCode.INVALID_RECORD, append(11, at(11, "b"), at(12, "c").writerIndex(65)));
     assertEquals(ErrorCode.INVALID_RECORD, append(11, at(11, "b").setByte(30, 9)));
@@ -154,6 +168,6 @@ class CopyLogAppenderTest {
   void anOrdinaryAppendRefusesTheHeader() {
     copy.log.updateConfig(config());
     assertEquals(
-        ErrorCode.INVALID_RECORD, copy.append(CopyAppend.of(SOURCE, 0, at(0, "a"))).error());
+        ErrorCode.INVALID_RECORD, copy.append(CopyAppend.of(SOURCE, 0, true, at(0, "a"))).error());
   }
 }

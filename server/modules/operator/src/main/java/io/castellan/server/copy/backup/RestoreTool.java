@@ -171,6 +171,9 @@ final class RestoreTool implements CopyContext.Action {
           number == null || number == BackupStore.numberOf(key) ? backups.manifest(key) : null;
       if (manifest != null && manifest.finished()) {
         if (manifest.timeMs() < untilMs) {
+          if (chosen != null) {
+            requireSameTopics(manifest, backups.manifest(chosen));
+          }
           return Objects.requireNonNullElse(chosen, key);
         }
         chosen = key;
@@ -181,6 +184,19 @@ final class RestoreTool implements CopyContext.Action {
           backups + " has no finished backup" + (number == null ? "" : " " + number));
     }
     return chosen;
+  }
+
+  /** Between two backups, nothing tells when a topic was replaced. */
+  private void requireSameTopics(BackupManifest before, BackupManifest after) throws IOException {
+    for (String name :
+        before.topics().keySet().stream().filter(topics.filter(any -> false)).toList()) {
+      var later = after.topics().get(name);
+      if (later == null || later.since() > before.number()) {
+        throw new IOException(
+            "Topic %s was deleted or recreated around that time. Add --backup %d for the old one, or --backup %d"
+                .formatted(name, before.number(), after.number()));
+      }
+    }
   }
 
   /** Returns the chosen topics, each with its name in the target. */

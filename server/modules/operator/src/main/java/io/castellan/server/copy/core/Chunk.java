@@ -3,7 +3,7 @@ package io.castellan.server.copy.core;
 import io.netty.buffer.ByteBuf;
 
 /**
- * Consecutive batches of a copy.
+ * The batches of a copy for a range of offsets.
  *
  * @param from the first offset
  * @param to the offset after the last

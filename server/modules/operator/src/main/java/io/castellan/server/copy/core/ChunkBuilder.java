@@ -17,6 +17,7 @@ import io.netty.buffer.Unpooled;
 import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.Set;
 
@@ -25,8 +26,9 @@ import java.util.Set;
  * otherwise kept byte for byte. Only an old format, or a batch that the range cuts, is compressed
  * again.
  *
- * <p>Markers, aborted batches and compaction's gaps become empty batches. The copy then has no hole
- * that recovery could take for damage, and ends where its source does.
+ * <p>Aborted batches become gaps. Markers lose their producer too, but stay, because some clients,
+ * such as KafkaJS, never get past a response without any record. A chunk always has a batch at its
+ * last offset, so that the copy ends where its source does.
  */
 public final class ChunkBuilder {
   static final int MAX_RECORD_BYTES = 128 << 20;
@@ -55,27 +57,29 @@ public final class ChunkBuilder {
 
   /** Returns a chunk without records. */
   public static Chunk gap(long from, long to) {
-    return new ChunkBuilder(new OffsetRange(from, to), 0).finish(to, CopyTail.UNKNOWN);
+    return new ChunkBuilder(new OffsetRange(from, to), 0).finish(to);
   }
 
   private Chunk copy(Records entries) throws InvalidRecordException {
     long reached = range.from();
-    long omittedAt = CopyTail.UNKNOWN;
+    OptionalLong abortedAt = OptionalLong.empty();
     while (reached < range.to() && entries.next()) {
       entries.ensureValid();
       RecordBatch batch = entries.magic() == RecordBatch.MAGIC ? entries.batch() : null;
-      boolean omitted = batch != null && isOmitted(batch);
+      boolean aborted = batch != null && isAborted(batch);
       long end = entries.lastOffset() + 1;
       if (end <= reached) {
         continue;
       }
-      omittedAt = CopyTail.UNKNOWN;
-      if (batch != null && omitted) {
-        if (batch.recordsCount() > 0 && batch.baseOffset() < range.to()) {
-          omittedAt = batch.maxTimestamp();
-        }
+      abortedAt = OptionalLong.empty();
+      if (batch != null && (batch.recordsCount() == 0 || batch.baseOffset() >= range.to())) {
+        // It has nothing in the range.
+      } else if (batch != null && batch.isControl()) {
+        mark(batch.baseOffset(), batch.maxTimestamp());
+      } else if (batch != null && aborted) {
+        abortedAt = OptionalLong.of(batch.maxTimestamp());
       } else if (batch != null && batch.baseOffset() >= reached && end <= range.to()) {
-        fill(batch.baseOffset(), CopyTail.UNKNOWN);
+        bridge(batch.baseOffset());
         int start = out.writerIndex();
         entries.copyTo(out);
         RecordBatch copy = new RecordBatch().wrap(out, start);
@@ -86,11 +90,14 @@ public final class ChunkBuilder {
       }
       reached = Math.min(end, range.to());
     }
-    return finish(reached, omittedAt);
+    if (abortedAt.isPresent()) {
+      mark(reached - 1, abortedAt.getAsLong());
+    }
+    return finish(reached);
   }
 
   /** Follows the aborted transactions as a consumer does (KIP-98). */
-  private boolean isOmitted(RecordBatch batch) throws InvalidRecordException {
+  private boolean isAborted(RecordBatch batch) throws InvalidRecordException {
     while (!laterAborts.isEmpty() && laterAborts.element().firstOffset() <= batch.lastOffset()) {
       abortedProducers.add(laterAborts.remove().producerId());
     }
@@ -99,15 +106,14 @@ public final class ChunkBuilder {
       if (marker != null && marker.type() == ControlRecord.Type.ABORT) {
         abortedProducers.remove(batch.producerId());
       }
-      return true;
     }
-    return batch.recordsCount() == 0
-        || (batch.isTransactional() && abortedProducers.contains(batch.producerId()));
+    return batch.isTransactional() && abortedProducers.contains(batch.producerId());
   }
 
   private void rewrite(Records entry, long from) throws InvalidRecordException {
     boolean legacy = entry.magic() < RecordBatch.MAGIC;
     RecordBatchBuilder builder = null;
+    long base = -1;
     try (EntryReader reader = new EntryReader(MAX_RECORD_BYTES)) {
       for (reader.open(entry); reader.next(); ) {
         Record record = reader.record();
@@ -115,10 +121,11 @@ public final class ChunkBuilder {
           continue;
         }
         if (builder == null) {
-          fill(record.offset(), CopyTail.UNKNOWN);
+          bridge(record.offset());
+          base = record.offset();
           builder =
               new RecordBatchBuilder(out)
-                  .baseOffset(written)
+                  .baseOffset(base)
                   .compression(
                       requireNonNull(
                           legacy ? entry.legacy().compression() : entry.batch().compression()));
@@ -127,7 +134,7 @@ public final class ChunkBuilder {
             builder.logAppendTime(entry.maxTimestamp());
           }
         }
-        builder.lastOffsetDelta(Math.toIntExact(record.offset() - written) - 1).append(record);
+        builder.lastOffsetDelta(Math.toIntExact(record.offset() - base) - 1).append(record);
       }
     } finally {
       if (builder != null) {
@@ -141,19 +148,31 @@ public final class ChunkBuilder {
     maxTimestamp = Math.max(maxTimestamp, batch.maxTimestamp());
   }
 
-  private void fill(long to, long fingerprint) {
-    while (written < to) {
-      int span = (int) Math.min(to - written, CopyAppend.MAX_GAP);
-      onWritten(
-          new RecordBatchBuilder(out)
-              .baseOffset(written)
-              .lastOffsetDelta(span - 1)
-              .finishEmpty(written + span == to ? fingerprint : CopyTail.UNKNOWN));
+  private void mark(long offset, long timestamp) {
+    bridge(offset);
+    onWritten(
+        new RecordBatchBuilder(out)
+            .baseOffset(offset)
+            .marker(timestamp, CopyAppend.MARKER)
+            .finish());
+  }
+
+  /** Splits a gap that is too wide for one segment. */
+  private void bridge(long to) {
+    while (to - written > CopyAppend.MAX_GAP) {
+      writeEmpty(written + CopyAppend.MAX_GAP);
     }
   }
 
-  private Chunk finish(long to, long fingerprint) {
-    fill(to, fingerprint);
+  private void writeEmpty(long offset) {
+    onWritten(new RecordBatchBuilder(out).baseOffset(offset).finishEmpty(RecordBatch.NO_TIMESTAMP));
+  }
+
+  private Chunk finish(long to) {
+    if (written < to) {
+      bridge(to - 1);
+      writeEmpty(to - 1);
+    }
     return new Chunk(range.from(), to, maxTimestamp, out);
   }
 
@@ -162,7 +181,7 @@ public final class ChunkBuilder {
       throws InvalidRecordException {
     try (EntryReader reader = new EntryReader(MAX_RECORD_BYTES)) {
       for (Records entries = new Records().wrap(batches); entries.next(); ) {
-        if (entries.maxTimestamp() > timestamp) {
+        if (entries.maxTimestamp() > timestamp && !entries.batch().isControl()) {
           for (reader.open(entries); reader.next(); ) {
             if (reader.record().offset() >= from && reader.record().timestamp() > timestamp) {
               return reader.record().offset();

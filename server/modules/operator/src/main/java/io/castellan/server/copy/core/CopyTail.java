@@ -3,7 +3,6 @@ package io.castellan.server.copy.core;
 import io.castellan.kafka.protocol.record.EntryReader;
 import io.castellan.kafka.protocol.record.InvalidRecordException;
 import io.castellan.kafka.protocol.record.Record;
-import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.Records;
 import io.netty.buffer.ByteBuf;
 import java.nio.ByteBuffer;
@@ -17,8 +16,7 @@ import org.jspecify.annotations.Nullable;
  * has grown again. Leader epochs and topic ids would not: the copy has its own epochs, and old
  * clusters have no ids.
  *
- * @param fingerprint the checksum of the record at the last offset, or the timestamp of the marker
- *     or aborted batch there
+ * @param fingerprint the checksum of the record or marker at the last offset
  * @param isNew whether the copy may start wherever the source does
  */
 public record CopyTail(long end, long fingerprint, boolean isNew) {
@@ -34,9 +32,7 @@ public record CopyTail(long end, long fingerprint, boolean isNew) {
         if (entries.lastOffset() < offset) {
           continue;
         }
-        if (entries.magic() == RecordBatch.MAGIC && entries.batch().recordsCount() == 0) {
-          return entries.lastOffset() == offset ? entries.batch().baseTimestamp() : UNKNOWN;
-        }
+
         for (reader.open(entries); reader.next(); ) {
           if (reader.record().offset() == offset) {
             return checksum(reader.record());

@@ -153,9 +153,21 @@ final class Mirror {
     }
   }
 
+  /** A forced promotion must be noticed although the source is down. */
+  private ClusterTopics describeSource() {
+    try {
+      return ClusterTopics.describe(source, chosen.and(name -> !promoted.contains(name)));
+    } catch (ClusterException e) {
+      targetTopics.check(followed);
+      followed.keySet().stream().filter(targetTopics::isPromoted).forEach(promoted::add);
+      followed.keySet().removeAll(promoted);
+      copier.assign(TopicSpec.partitionsOf(followed));
+      throw e;
+    }
+  }
+
   private void updateTopics() throws InterruptedException {
-    ClusterTopics found =
-        ClusterTopics.describe(source, chosen.and(name -> !promoted.contains(name)));
+    ClusterTopics found = describeSource();
     Map<String, TopicSpec> wanted = found.topics();
     Stream.concat(followed.keySet().stream(), options.topics.named().stream())
         .filter(

@@ -16,6 +16,7 @@ import io.castellan.kafka.protocol.record.Record;
 import io.castellan.kafka.protocol.record.RecordBatch;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
 import io.castellan.kafka.protocol.record.Records;
+import io.castellan.server.kafkaclient.CopyAppend;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
@@ -47,7 +48,7 @@ class ChunkBuilderTest {
           continue;
         }
         RecordBatchBuilder batch =
-            begin(producer).compression(Compression.values()[random.nextInt(5)]);
+            begin(producer).compression(requireNonNull(Compression.ofId(random.nextInt(5))));
         for (int delta = 0; delta < 5; delta += random.nextInt(1, 4)) {
           batch
               .lastOffsetDelta(delta - 1)
@@ -98,8 +99,8 @@ class ChunkBuilderTest {
   }
 
   /**
-   * Also checks that the batches are consecutive, and that each record has its offset as its value
-   * and its timestamp.
+   * Also checks that the batches ascend and are empty only where they must, and that each record
+   * has its offset as its value and its timestamp.
    */
   private static List<Long> offsets(Chunk chunk) throws InvalidRecordException {
     List<Long> offsets = new ArrayList<>();
@@ -109,12 +110,14 @@ class ChunkBuilderTest {
           entries.next();
           next = entries.lastOffset() + 1) {
         entries.ensureValid();
-        assertEquals(next, entries.baseOffset());
-        assertFalse(
-            entries.batch().hasProducerId()
-                || entries.batch().isTransactional()
-                || entries.batch().isControl());
-        for (reader.open(entries); reader.next(); ) {
+        long gap = entries.baseOffset() - next;
+        assertTrue(gap >= 0 && gap <= CopyAppend.MAX_GAP);
+        assertTrue(
+            entries.batch().recordsCount() > 0
+                || gap == CopyAppend.MAX_GAP
+                || entries.lastOffset() == chunk.to() - 1);
+        assertFalse(entries.batch().hasProducerId() || entries.batch().isTransactional());
+        for (reader.open(entries); !entries.batch().isControl() && reader.next(); ) {
           Record record = reader.record();
           assertEquals(
               record.offset() + " " + record.offset(),
