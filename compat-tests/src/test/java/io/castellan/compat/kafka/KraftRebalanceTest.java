@@ -23,7 +23,6 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -70,7 +69,10 @@ class KraftRebalanceTest {
           "the data on two brokers",
           Duration.ofSeconds(30),
           () -> diskUse(admin).getMin() == 0 && diskUse(admin).getSum() == total);
-      assertEquals(Set.of("castellan.balance.drained.3"), leftovers(admin));
+      assertEquals(
+          Set.of("listener.name.castellan_drained_3.max.connections=2147483647"),
+          leftovers(admin),
+          "kafka-configs.sh before 4.0 cannot alter a config that has a hidden value");
       expect(cluster, "drain 3 --cancel", 0, "may get replicas again");
       assertEquals(Set.of(), leftovers(admin));
     }
@@ -123,7 +125,7 @@ class KraftRebalanceTest {
             entry ->
                 entry.source().name().startsWith("DYNAMIC")
                     && entry.name().matches(".*(throttled|castellan).*"))
-        .map(ConfigEntry::name)
+        .map(entry -> entry.name() + "=" + entry.value())
         .collect(Collectors.toSet());
   }
 }

@@ -4,10 +4,11 @@ import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.config.BalanceKeys;
 import io.castellan.server.kafkaclient.ClusterClient;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.regex.Matcher;
@@ -103,24 +104,32 @@ public final class BalanceState {
         ThreadLocalRandom.current().nextInt(1, MAX_STEP)
             + (goal.kind() == BalanceGoal.Kind.AUTO ? 0 : MAX_STEP);
     Claim next = new Claim((last == null ? 0 : last.epoch) + step, goal);
-    new ConfigAdmin(client).alterDefaults(List.of(next.key()), keysUpTo(next));
+    Map<String, String> changes = deletionsUpTo(next);
+    changes.put(next.key(), "true");
+    new ConfigAdmin(client).alterDefaults(changes);
     return next;
   }
 
   /** Records that a run has ended, and spares one that has taken its place. */
   void release(ClusterClient client, Claim own) {
     if (keys.contains(own.key())) {
-      new ConfigAdmin(client).alterDefaults(List.of(), keysUpTo(own));
+      new ConfigAdmin(client).alterDefaults(deletionsUpTo(own));
     }
   }
 
-  private List<String> keysUpTo(Claim last) {
-    return claims().filter(claim -> claim.epoch <= last.epoch).map(Claim::key).toList();
+  private Map<String, String> deletionsUpTo(Claim last) {
+    Map<String, String> deletions = new TreeMap<>();
+    claims()
+        .filter(claim -> claim.epoch <= last.epoch)
+        .forEach(claim -> deletions.put(claim.key(), ""));
+    return deletions;
   }
 
   /** Adds or removes brokers' marks. */
   public static void setDrained(ClusterClient client, Set<Integer> brokers, boolean drained) {
-    List<String> marks = brokers.stream().map(id -> BalanceKeys.DRAINED + id).toList();
-    new ConfigAdmin(client).alterDefaults(drained ? marks : List.of(), drained ? List.of() : marks);
+    Map<String, String> marks = new TreeMap<>();
+    brokers.forEach(
+        id -> marks.put(BalanceKeys.drainedKey(id), drained ? BalanceKeys.DRAINED_VALUE : ""));
+    new ConfigAdmin(client).alterDefaults(marks);
   }
 }

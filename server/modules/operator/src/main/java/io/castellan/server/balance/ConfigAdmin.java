@@ -12,7 +12,6 @@ import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -42,20 +41,15 @@ final class ConfigAdmin {
     return keys(client.sendToAnyBroker(describeBroker("")), config -> true);
   }
 
-  void alterDefaults(List<String> set, List<String> deleted) {
-    Map<String, String> values = new TreeMap<>();
-    deleted.forEach(key -> values.put(key, ""));
-    set.forEach(key -> values.put(key, "true"));
+  /** Changes the default config of all brokers. An empty value deletes its key. */
+  void alterDefaults(Map<String, String> values) {
     if (!values.isEmpty()) {
       // In ZooKeeper mode, Apache's brokers can overwrite each other's changes.
       check(client.sendToController(alterBroker("", values)), "the brokers");
       await(
           client.liveBrokers(),
           id -> describeBroker(""),
-          response -> {
-            Set<String> keys = keys(response, config -> true);
-            return keys.containsAll(set) && Collections.disjoint(keys, deleted);
-          });
+          response -> shows(response, config -> true, values));
     }
   }
 
@@ -64,7 +58,7 @@ final class ConfigAdmin {
     Map<Integer, Set<String>> keys = new TreeMap<>();
     client
         .sendToAll(client.liveBrokers(), id -> describeBroker(Integer.toString(id)))
-        .forEach((id, response) -> keys.put(id, ownKeys(response)));
+        .forEach((id, response) -> keys.put(id, keys(response, ConfigAdmin::isOwn)));
     return keys;
   }
 
@@ -75,11 +69,7 @@ final class ConfigAdmin {
     await(
         List.of(brokerId),
         id -> describeBroker(name),
-        response -> {
-          Set<String> keys = ownKeys(response);
-          return values.entrySet().stream()
-              .allMatch(e -> keys.contains(e.getKey()) != e.getValue().isEmpty());
-        });
+        response -> shows(response, ConfigAdmin::isOwn, values));
   }
 
   /**
@@ -142,8 +132,28 @@ final class ConfigAdmin {
         BROKER, List.copyOf(values.keySet()), Map.of(name, List.copyOf(values.values())));
   }
 
-  private static Set<String> ownKeys(DescribeConfigs.Response response) {
-    return keys(response, config -> config.configSource() == DYNAMIC_BROKER_SOURCE);
+  private static boolean isOwn(DescribeConfigs.Response.ResourceResult config) {
+    return config.configSource() == DYNAMIC_BROKER_SOURCE;
+  }
+
+  /** Returns whether a broker has applied a change. A hidden value counts as the new one. */
+  private static boolean shows(
+      DescribeConfigs.Response response,
+      Predicate<DescribeConfigs.Response.ResourceResult> wanted,
+      Map<String, String> values) {
+    Set<String> present = keys(response, wanted);
+    Set<String> current =
+        keys(
+            response,
+            wanted.and(
+                config ->
+                    config.value() == null || config.value().equals(values.get(config.name()))));
+    return values.entrySet().stream()
+        .allMatch(
+            e ->
+                e.getValue().isEmpty()
+                    ? !present.contains(e.getKey())
+                    : current.contains(e.getKey()));
   }
 
   private static Set<String> keys(
