@@ -13,10 +13,14 @@ import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.console.WebConsoleTestNode;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.FutureTask;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
@@ -27,6 +31,9 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.zookeeper.CreateMode;
+import org.apache.zookeeper.ZooDefs;
+import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -64,15 +71,24 @@ class BrokerRoutesTest {
             null,
             BrokerConfig.of(
                 Map.of(
-                    "broker.id", "2",
-                    "broker.rack", "west",
-                    "listeners", "CLIENT://127.0.0.1:0",
-                    "listener.security.protocol.map", "CLIENT:PLAINTEXT",
-                    "inter.broker.listener.name", "CLIENT",
-                    "controlled.shutdown.enable", "false",
-                    "replica.fetch.max.bytes", "65536",
-                    "log.dirs", directory.resolve("second").toString(),
-                    "zookeeper.connect", node.zooKeeperConnect())));
+                    "broker.id",
+                    "2",
+                    "broker.rack",
+                    "west",
+                    "listeners",
+                    "CLIENT://127.0.0.1:0",
+                    "listener.security.protocol.map",
+                    "CLIENT:PLAINTEXT",
+                    "inter.broker.listener.name",
+                    "CLIENT",
+                    "controlled.shutdown.enable",
+                    "false",
+                    "replica.fetch.max.bytes",
+                    "65536",
+                    "log.dirs",
+                    directory.resolve("second").toString(),
+                    "zookeeper.connect",
+                    node.zooKeeperConnect())));
     await(() -> admin.describeCluster().nodes().get().size() == 2);
     return broker;
   }
@@ -122,6 +138,43 @@ class BrokerRoutesTest {
     console.submit("/brokers", "/brokers/leader-elections", Map.of()).expect(303);
 
     await(() -> partitions("failover").get(0).leader().id() == 2);
+  }
+
+  @Test
+  void planWarnsOfALiveBrokerThatDoesNotRespond() throws Exception {
+    create("unmeasured", Map.of(0, List.of(1), 1, List.of(1)));
+    ZooKeeper session = new ZooKeeper(node.zooKeeperConnect(), 30_000, event -> {});
+    try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
+      new Thread(
+              new FutureTask<>(
+                  () -> {
+                    while (true) {
+                      silent.accept().close();
+                    }
+                  }))
+          .start();
+      String registration =
+"""
+{"version":4,"endpoints":["CLIENT://127.0.0.1:%d"],"listener_security_protocol_map":{"CLIENT":"PLAINTEXT"}}
+"""
+              .formatted(silent.getLocalPort());
+      session.create(
+          "/brokers/ids/3",
+          registration.getBytes(StandardCharsets.UTF_8),
+          ZooDefs.Ids.OPEN_ACL_UNSAFE,
+          CreateMode.EPHEMERAL);
+      await(() -> console.api("/brokers").at("/brokers/2/live").asBoolean());
+
+      for (String goal : List.of("", "?drain=1", "?topic=unmeasured&replicationFactor=2")) {
+        JsonNode plan = console.api(REASSIGNMENTS + "/plan" + goal);
+        assertTrue(plan.get("replicasToCopy").asInt() > 0);
+        assertTrue(plan.at("/warnings/0").asText().contains("No response"), plan::toString);
+        assertFalse(plan.get("batchable").asBoolean());
+      }
+    } finally {
+      session.close();
+      await(() -> console.api("/brokers").get("brokers").size() == 2);
+    }
   }
 
   @Test

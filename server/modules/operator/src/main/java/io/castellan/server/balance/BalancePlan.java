@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param cluster as it is once the resumed moves are complete
  * @param resumed the moves that an earlier run has started
- * @param obstacle why a drain cannot empty its brokers, although these moves are possible
+ * @param obstacle why a run would not reach the goal, although these moves are possible
  */
 public record BalancePlan(
     BalanceGoal goal,
@@ -42,7 +42,8 @@ public record BalancePlan(
   public static BalancePlan propose(
       ClusterClient client, BalanceState state, BalanceGoal goal, PlanLimits limits) {
     state.requireFreeFor(goal);
-    LoadSnapshot snapshot = new LoadSnapshot(client);
+    List<String> silent = new ArrayList<>();
+    LoadSnapshot snapshot = new LoadSnapshot(client, failure -> silent.add(failure.getMessage()));
     List<Move> resumed = ownMoves(client, state, snapshot);
     ClusterLoad cluster = TrafficProbe.measure(client, snapshot.load());
     Set<Integer> leaving = new TreeSet<>(state.drained());
@@ -61,6 +62,16 @@ public record BalancePlan(
         drains
             ? ReassignmentPlanner.drain(cluster, leaving, limits)
             : ReassignmentPlanner.balance(cluster, leaving, limits);
+    if (!silent.isEmpty()) {
+      return new BalancePlan(
+          goal,
+          limits,
+          cluster,
+          moves,
+          resumed,
+          rackWarning(cluster, moves),
+          String.join(" ", silent));
+    }
     List<String> warnings = warnings(cluster, moves, goal, leaving, limits);
     if (snapshot.amqpMoves()) {
       warnings.add(
@@ -134,12 +145,16 @@ public record BalancePlan(
               + list(unknown)
               + " reports no free space, as before Kafka 3.3. Check that the planned data fits.");
     }
+    warnings.addAll(rackWarning(cluster, moves));
+    return warnings;
+  }
+
+  private static List<String> rackWarning(ClusterLoad cluster, List<Move> moves) {
     long weakened =
         moves.stream().filter(move -> ReassignmentPlanner.weakensRacks(cluster, move)).count();
-    if (weakened > 0) {
-      warnings.add(count(weakened, "partition") + " will have more replicas in one rack.");
-    }
-    return warnings;
+    return weakened == 0
+        ? List.of()
+        : List.of(count(weakened, "partition") + " will have more replicas in one rack.");
   }
 
   public BalancePlan withMoves(List<Move> others) {

@@ -22,6 +22,13 @@ final class BrokerDisks {
   private boolean open;
   private boolean hidesFreeSpace;
 
+  /** Stands for a broker that has not responded. */
+  BrokerDisks() {
+    hasOffline = true;
+    open = true;
+    hidesFreeSpace = true;
+  }
+
   BrokerDisks(DescribeLogDirs.Response response) {
     // Before version 3, a denied request only has no results.
     short denied = response.results().isEmpty() ? ErrorCode.CLUSTER_AUTHORIZATION_FAILED.code() : 0;

@@ -13,9 +13,9 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,16 +29,31 @@ public final class LoadSnapshot {
 
   /** Reads all but the traffic. It fails unless every live broker responds. */
   public LoadSnapshot(ClusterClient client) {
+    this(
+        client,
+        failure -> {
+          throw failure;
+        });
+  }
+
+  /**
+   * Reports each broker that does not respond, and takes its logs' sizes from the other replicas.
+   */
+  public LoadSnapshot(ClusterClient client, Consumer<ClusterException> onSilence) {
     ReassignmentCalls.ongoing(client).forEach(move -> ongoing.put(move.partition(), move));
     amqpMoves = ongoing.keySet().stream().anyMatch(id -> LogCluster.isPrivate(id.topic()));
     Metadata.Response metadata = client.allMetadata();
     if (metadata.brokers().isEmpty()) {
       throw ClusterException.unavailable("The broker has no metadata yet.");
     }
+    Map<Integer, KafkaCall<?, DescribeLogDirs.Response>> calls = new TreeMap<>();
+    for (var broker : metadata.brokers()) {
+      calls.put(
+          broker.nodeId(),
+          KafkaCall.of(new DescribeLogDirs.Request(null), DescribeLogDirs.Response.class));
+    }
     client
-        .sendToAll(
-            metadata.brokers().stream().map(Metadata.Response.Broker::nodeId).toList(),
-            id -> KafkaCall.of(new DescribeLogDirs.Request(null), DescribeLogDirs.Response.class))
+        .sendToEach(calls, false, onSilence)
         .forEach((id, response) -> disks.put(id, new BrokerDisks(response)));
     for (var topic : metadata.topics()) {
       String name = String.valueOf(topic.name());
@@ -53,7 +68,8 @@ public final class LoadSnapshot {
       load.brokers()
           .put(
               broker.nodeId(),
-              Objects.requireNonNull(disks.get(broker.nodeId()))
+              disks
+                  .computeIfAbsent(broker.nodeId(), id -> new BrokerDisks())
                   .describe(broker, load.partitions().keySet()));
     }
   }

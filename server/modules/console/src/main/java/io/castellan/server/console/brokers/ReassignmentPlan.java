@@ -129,13 +129,15 @@ public record ReassignmentPlan(
         throw ConsoleException.conflict(
             "A reassignment is in progress. Wait until it completes, or cancel it.");
       }
-      ClusterLoad cluster =
-          TrafficProbe.measure(kafka.cluster(), new LoadSnapshot(kafka.cluster()).load());
+      List<String> warnings = new ArrayList<>();
+      LoadSnapshot snapshot =
+          new LoadSnapshot(kafka.cluster(), failure -> warnings.add(failure.getMessage()));
+      ClusterLoad cluster = TrafficProbe.measure(kafka.cluster(), snapshot.load());
       List<Move> moves =
           ReplicationPlan.propose(
               kafka, cluster.closing(state.drained()), goal.topic(), goal.replicationFactor());
       return new BalancePlan(
-          BalanceGoal.REBALANCE, LIMITS, cluster, moves, List.of(), List.of(), null);
+          BalanceGoal.REBALANCE, LIMITS, cluster, moves, List.of(), warnings, null);
     }
     if (!goal.drain().isEmpty() && state.unfinished() == null) {
       goal.drain().forEach(ClusterReplicaAssignment.fetch(kafka)::requireKnown);
