@@ -22,9 +22,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
-final class ConfigAdmin {
+public final class ConfigAdmin {
   private static final byte DYNAMIC_BROKER_SOURCE = 2;
   private static final int TOPICS_PER_REQUEST = 1_000;
   private static final int POLL_MS = 50;
@@ -32,7 +33,7 @@ final class ConfigAdmin {
 
   private final ClusterClient client;
 
-  ConfigAdmin(ClusterClient client) {
+  public ConfigAdmin(ClusterClient client) {
     this.client = client;
   }
 
@@ -63,7 +64,7 @@ final class ConfigAdmin {
   }
 
   /** Changes a broker's own config. An empty value deletes its key. */
-  void alter(int brokerId, Map<String, String> values) {
+  public void alter(int brokerId, Map<String, String> values) {
     String name = Integer.toString(brokerId);
     check(client.send(brokerId, alterBroker(name, values)), "broker ");
     await(
@@ -75,11 +76,9 @@ final class ConfigAdmin {
   /**
    * Returns the values of some keys, for each topic that exists and whose config the user may read.
    */
-  Map<String, List<String>> topicValues(Collection<String> topics, List<String> keys) {
+  public Map<String, List<String>> topicValues(Collection<String> topics, List<String> keys) {
     Map<String, List<String>> values = new TreeMap<>();
-    List<String> names = List.copyOf(topics);
-    for (int from = 0; from < names.size(); from += TOPICS_PER_REQUEST) {
-      List<String> batch = names.subList(from, Math.min(names.size(), from + TOPICS_PER_REQUEST));
+    for (List<String> batch : batches(topics)) {
       for (var result :
           client.sendToAnyBroker(BulkConfigRequests.describe(TOPIC, batch, keys)).results()) {
         boolean denied = result.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code();
@@ -96,12 +95,14 @@ final class ConfigAdmin {
   }
 
   /** Gives topics a value for each key, of which an empty one deletes it. */
-  void alterTopics(List<String> keys, Map<String, List<String>> values) {
-    if (!values.isEmpty()) {
+  public void alterTopics(List<String> keys, Map<String, List<String>> all) {
+    for (List<String> batch : batches(all.keySet())) {
+      Map<String, List<String>> values = new TreeMap<>(all);
+      values.keySet().retainAll(Set.copyOf(batch));
       check(client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, keys, values)), "topic ");
       await(
           client.liveBrokers(),
-          id -> BulkConfigRequests.describe(TOPIC, List.copyOf(values.keySet()), keys),
+          id -> BulkConfigRequests.describe(TOPIC, batch, keys),
           response ->
               response.results().stream()
                   .allMatch(
@@ -120,6 +121,13 @@ final class ConfigAdmin {
           client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, List.of(key), values, true)),
           "topic ");
     }
+  }
+
+  private static List<List<String>> batches(Collection<String> topics) {
+    List<String> names = List.copyOf(topics);
+    return IntStream.iterate(0, from -> from < names.size(), from -> from + TOPICS_PER_REQUEST)
+        .mapToObj(from -> names.subList(from, Math.min(names.size(), from + TOPICS_PER_REQUEST)))
+        .toList();
   }
 
   private static KafkaCall<?, DescribeConfigs.Response> describeBroker(String name) {

@@ -140,7 +140,8 @@ public final class MoveThrottle {
     setRate(NONE);
   }
 
-  private static Map<String, List<Move>> copiesByTopic(Collection<Move> moves) {
+  /** Groups the moves that copy data. */
+  public static Map<String, List<Move>> copiesByTopic(Collection<Move> moves) {
     return moves.stream()
         .filter(move -> !move.adding().isEmpty())
         .collect(Collectors.groupingBy(move -> move.partition().topic()));

@@ -123,7 +123,7 @@ final class ReassignmentAdminActions {
     try {
       ReassignmentThrottle.remove(kafka);
       return cancelled;
-    } catch (ConsoleException e) {
+    } catch (ConsoleException | ClusterException e) {
       return cancelled + " " + e.getMessage();
     }
   }

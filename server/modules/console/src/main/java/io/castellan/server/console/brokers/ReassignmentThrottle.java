@@ -5,11 +5,10 @@ import static io.castellan.server.balance.MoveThrottle.REPLICA_KEYS;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.kafka.protocol.message.IncrementalAlterConfigs;
+import io.castellan.server.balance.ConfigAdmin;
+import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.core.Move;
 import io.castellan.server.console.client.KafkaClusterClient;
-import io.castellan.server.console.client.KafkaErrorTranslator;
-import io.castellan.server.console.client.MetadataPropagationWaiter;
 import io.castellan.server.console.common.ConsoleException;
 import io.castellan.server.console.web.OpenApiDescription;
 import io.castellan.server.kafkaclient.BulkConfigRequests;
@@ -17,6 +16,7 @@ import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -38,7 +38,6 @@ public record ReassignmentThrottle(
 
   private static final List<String> UNSET = List.of("", "");
   private static final byte DYNAMIC_BROKER_SOURCE = 2;
-  private static final int TOPICS_PER_REQUEST = 1_000;
 
   /** The replication throttle rate of one broker. */
   public record BrokerRate(
@@ -60,18 +59,12 @@ public record ReassignmentThrottle(
       KafkaClusterClient kafka, ClusterReplicaAssignment cluster, Consumer<String> onFailure) {
     List<String> names =
         cluster.partitions().keySet().stream().map(PartitionId::topic).distinct().toList();
-    List<String> throttled = new ArrayList<>();
-    for (List<String> batch : batches(names)) {
-      for (DescribeConfigs.Response.Result topic :
-          kafka
-              .sendToAnyBroker(
-                  BulkConfigRequests.describe(BulkConfigRequests.TOPIC, batch, REPLICA_KEYS))
-              .results()) {
-        if (topic.configs().stream().anyMatch(c -> c.value() != null && !c.value().isEmpty())) {
-          throttled.add(topic.resourceName());
-        }
-      }
-    }
+    List<String> throttled =
+        new ConfigAdmin(kafka.cluster())
+            .topicValues(names, REPLICA_KEYS).entrySet().stream()
+                .filter(topic -> !topic.getValue().equals(UNSET))
+                .map(Map.Entry::getKey)
+                .toList();
     return new ReassignmentThrottle(
         fetchRates(kafka, cluster.liveBrokers().keySet(), onFailure), throttled);
   }
@@ -118,14 +111,11 @@ public record ReassignmentThrottle(
    */
   static void apply(
       KafkaClusterClient kafka, List<Move> moves, Set<Integer> liveBrokers, long bytesPerSecond) {
-    Map<String, List<Move>> byTopic = new TreeMap<>();
+    Map<String, List<Move>> byTopic = MoveThrottle.copiesByTopic(moves);
     Set<Integer> involved = new TreeSet<>();
-    for (Move move : moves) {
-      if (!move.adding().isEmpty()) {
-        byTopic.computeIfAbsent(move.partition().topic(), topic -> new ArrayList<>()).add(move);
-        involved.addAll(move.from());
-        involved.addAll(move.to());
-      }
+    for (Move move : byTopic.values().stream().flatMap(List::stream).toList()) {
+      involved.addAll(move.from());
+      involved.addAll(move.to());
     }
     involved.retainAll(liveBrokers);
     Map<String, List<String>> lists = new TreeMap<>();
@@ -134,17 +124,7 @@ public record ReassignmentThrottle(
             lists.put(
                 topic,
                 List.of(replicaList(ofTopic, Move::from), replicaList(ofTopic, Move::adding))));
-    alterTopics(kafka, lists);
-    String rate = Long.toString(bytesPerSecond);
-    involved.forEach(id -> alterBroker(kafka, id, List.of(rate, rate)));
-    // Wait until the brokers report the throttle rate. A broker that has not applied it yet would
-    // replicate at full speed.
-    MetadataPropagationWaiter.await(
-        () ->
-            fetchRates(kafka, involved, failure -> {}).stream()
-                    .filter(r -> r.bytesPerSecond() == null || r.bytesPerSecond() == bytesPerSecond)
-                    .count()
-                == involved.size());
+    alter(kafka, lists, involved, Long.toString(bytesPerSecond));
   }
 
   private static String replicaList(List<Move> moves, Function<Move, List<Integer>> brokerIds) {
@@ -166,45 +146,21 @@ public record ReassignmentThrottle(
             failure -> {
               throw ConsoleException.conflict("The throttle was not removed. " + failure);
             });
-    throttle.brokers().forEach(rate -> alterBroker(kafka, rate.broker(), UNSET));
-    alterTopics(
-        kafka, throttle.topics().stream().collect(Collectors.toMap(name -> name, name -> UNSET)));
-    MetadataPropagationWaiter.await(() -> !fetch(kafka, cluster, failure -> {}).exists());
+    alter(
+        kafka,
+        throttle.topics().stream().collect(Collectors.toMap(name -> name, name -> UNSET)),
+        throttle.brokers().stream().map(BrokerRate::broker).toList(),
+        "");
   }
 
-  private static void alterBroker(KafkaClusterClient kafka, int id, List<String> rates) {
-    Map<String, List<String>> values = Map.of(Integer.toString(id), rates);
-    check(
-        kafka.send(id, BulkConfigRequests.alter(BulkConfigRequests.BROKER, RATE_KEYS, values)),
-        "broker");
-  }
-
-  private static void alterTopics(KafkaClusterClient kafka, Map<String, List<String>> lists) {
-    for (List<String> batch : batches(List.copyOf(lists.keySet()))) {
-      Map<String, List<String>> values = new TreeMap<>(lists);
-      values.keySet().retainAll(Set.copyOf(batch));
-      check(
-          kafka.sendToAnyBroker(
-              BulkConfigRequests.alter(BulkConfigRequests.TOPIC, REPLICA_KEYS, values)),
-          "topic");
-    }
-  }
-
-  private static void check(IncrementalAlterConfigs.Response response, String resourceType) {
-    for (IncrementalAlterConfigs.Response.AlterConfigsResourceResponse result :
-        response.responses()) {
-      KafkaErrorTranslator.check(
-          result.errorCode(),
-          result.errorMessage(),
-          "change the throttle of " + resourceType + " " + result.resourceName());
-    }
-  }
-
-  private static List<List<String>> batches(List<String> topics) {
-    List<List<String>> batches = new ArrayList<>();
-    for (int from = 0; from < topics.size(); from += TOPICS_PER_REQUEST) {
-      batches.add(topics.subList(from, Math.min(topics.size(), from + TOPICS_PER_REQUEST)));
-    }
-    return batches;
+  private static void alter(
+      KafkaClusterClient kafka,
+      Map<String, List<String>> lists,
+      Collection<Integer> brokers,
+      String rate) {
+    ConfigAdmin configs = new ConfigAdmin(kafka.cluster());
+    configs.alterTopics(REPLICA_KEYS, lists);
+    brokers.forEach(
+        id -> configs.alter(id, Map.of(RATE_KEYS.get(0), rate, RATE_KEYS.get(1), rate)));
   }
 }
