@@ -68,7 +68,8 @@ public enum InternalTopic {
         kind,
         this == DEFINITIONS ? Integer.MAX_VALUE : REPLICAS,
         cluster.minInSync(topic),
-        cluster.partitions(topic));
+        cluster.partitions(topic),
+        false);
   }
 
   /** Returns the broker that leads a partition of any topic, or -1. */

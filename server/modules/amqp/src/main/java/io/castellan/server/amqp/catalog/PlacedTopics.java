@@ -39,7 +39,8 @@ public record PlacedTopics(LogCluster cluster, Definitions definitions) {
             Kind.STREAM,
             streamReplicas(queue),
             cluster.minInSync(link.topic()),
-            cluster.partitions(link.topic()));
+            cluster.partitions(link.topic()),
+            cluster.isBalancing());
   }
 
   /** Returns how many replicas a stream asks for. */

@@ -55,8 +55,14 @@ public final class MoveTracker {
         close(id);
       } else if (started.contains(id)) {
         if (nowMs - missingSinceMs.computeIfAbsent(id, key -> nowMs) > LAG_MS) {
-          throw new PlanException(
-              "Another tool has cancelled or changed the reassignment of " + id + ".");
+          // The AMQP server may choose another preferred leader for a stream at once.
+          if (!Set.copyOf(partition.replicas()).equals(Set.copyOf(move.to()))
+              || ongoing.containsKey(id)) {
+            throw new PlanException(
+                "Another tool has cancelled or changed the reassignment of " + id + ".");
+          }
+          completed.add(move);
+          close(id);
         }
       } else if (!partition.replicas().equals(move.from())) {
         notices.accept("Skipping " + id + ", whose replicas have changed since the plan was made.");

@@ -94,6 +94,18 @@ class MoveSchedulingTest {
   }
 
   @Test
+  void moveIsCompleteAlthoughItsReplicasWereReordered() {
+    List<Move> moves = moves(1, 10, 0);
+    MoveTracker tracker = new MoveTracker();
+    tracker.onStarted(moves.get(0));
+    put(cluster, "t", 0, List.of(2, 0), 10, 0);
+
+    tracker.update(cluster, Map.of(), 0, notice -> {});
+
+    assertEquals(moves, tracker.update(cluster, Map.of(), 60_000, notice -> {}));
+  }
+
+  @Test
   void entriesOfOthersSurviveOurThrottle() {
     List<Move> moves = moves(2, 1, 0);
     for (String theirs : List.of("", "0:0,0:1,7:1", "1:0", "*")) {

@@ -176,7 +176,13 @@ public final class ClusterPlanner {
       }
       List<Integer> replicas =
           new ArrayList<>(joined ? layout.next(topic, partition) : now.replicas());
-      int leader = bestLeader(topic, now, replicas, layout.balanced(topic, partition));
+      // A partition that is moving lists its old and its new replicas. Reordering them would
+      // replace
+      // that reassignment with one that keeps them all.
+      int leader =
+          topic.balancing() && replicas.size() > topic.replicas()
+              ? now.leader()
+              : bestLeader(topic, now, replicas, layout.balanced(topic, partition));
       if (leader != now.leader()) {
         Collections.swap(replicas, 0, replicas.indexOf(leader));
       }

@@ -9,9 +9,15 @@ import java.util.function.IntPredicate;
  *
  * @param replicas how many a partition should have, if there are enough nodes
  * @param minInSync its present {@code min.insync.replicas}
+ * @param balancing whether {@code castellan rebalance} or {@code drain} may be moving its replicas
  */
 public record TopicView(
-    String name, Kind kind, int replicas, int minInSync, List<Placement> partitions) {
+    String name,
+    Kind kind,
+    int replicas,
+    int minInSync,
+    List<Placement> partitions,
+    boolean balancing) {
   /** What a topic holds. */
   public enum Kind {
     DEFINITIONS,

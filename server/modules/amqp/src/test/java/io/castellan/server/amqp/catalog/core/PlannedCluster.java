@@ -82,6 +82,7 @@ final class PlannedCluster {
   int now;
   int lastChange;
   int recoveries;
+  boolean balancing;
   private final Map<Kind, Integer> minInSync = new EnumMap<>(Kind.class);
   private final List<PlannedChange> inFlight = new ArrayList<>();
   private final Random random;
@@ -277,7 +278,8 @@ final class PlannedCluster {
                     kind,
                     kind == Kind.DEFINITIONS ? Integer.MAX_VALUE : 3,
                     minInSync.getOrDefault(kind, 1),
-                    all.stream().map(Log::placement).toList())));
+                    all.stream().map(Log::placement).toList(),
+                    balancing && kind == Kind.STREAM)));
     host.decides = host.planner.observe(nodes, definitions.placement(), false, now * 1000L);
     for (PlannedChange change : host.planner.plan(topics, this::registration)) {
       lastChange = now;

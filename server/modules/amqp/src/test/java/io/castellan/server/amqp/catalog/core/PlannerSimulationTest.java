@@ -20,6 +20,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.LongToIntFunction;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -113,11 +114,33 @@ class PlannerSimulationTest {
   }
 
   @Test
+  void aStreamThatARunIsMovingIsNotReassignedForItsLeader() {
+    simulate(
+        4,
+        (cluster, hosts, random) -> {
+          Log stream = requireNonNull(cluster.logs.get(Kind.STREAM)).get(0);
+          List<Integer> oldAndNew =
+              Stream.concat(Stream.of(stream.leader), hosts.stream().map(host -> host.id))
+                  .distinct()
+                  .toList();
+          stream.replicas = oldAndNew;
+          cluster.balancing = true;
+          cluster.hosts.get(stream.leader).maintenance = true;
+          cluster.run(30);
+          assertEquals(oldAndNew, stream.replicas);
+
+          cluster.balancing = false;
+          cluster.run(30);
+          assertFalse(cluster.hosts.get(stream.leader).maintenance);
+        });
+  }
+
+  @Test
   void balancesStreamsOverTheirEligibleInSyncReplicas() {
     Placement spread = new Placement(0, 0, List.of(0, 1, 2, 3), List.of(0, 1, 2));
     Placement alone = new Placement(0, 0, List.of(0), List.of(0));
     TopicView stream =
-        new TopicView("s", Kind.STREAM, 3, 1, List.of(alone, spread, spread, spread));
+        new TopicView("s", Kind.STREAM, 3, 1, List.of(alone, spread, spread, spread), false);
     assertEquals(
         List.of(new StreamBalance.Move("s", 1, 1), new StreamBalance.Move("s", 2, 1)),
         StreamBalance.plan(List.of(stream), id -> id != 2));
