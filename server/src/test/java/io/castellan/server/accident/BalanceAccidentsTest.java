@@ -3,6 +3,7 @@ package io.castellan.server.accident;
 import static io.castellan.server.accident.BalanceSite.CRAWL;
 import static io.castellan.server.accident.BalanceSite.TOPIC;
 import static io.castellan.server.accident.BalanceSite.eventually;
+import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -171,37 +172,52 @@ class BalanceAccidentsTest {
     controller.kill();
     run.awaitOutput("Waiting: broker " + id + " is down");
     cluster.start(List.of(controller));
-    new MoveThrottle(client(cluster, response -> response)).setRate(50 << 20);
+    new MoveThrottle(client(cluster)).setRate(50 << 20);
     run.expect(0, COMPLETE);
     cluster.expectAtRest();
     cluster.expectEven();
   }
 
+  /** Sees a call before it is sent to a broker, and returns the one to send. */
+  private interface Interceptor {
+    KafkaCall<?, ?> apply(int broker, KafkaCall<?, ?> call) throws Exception;
+  }
+
+  private ClusterClient client(BalanceSite cluster) {
+    return client(cluster, (broker, call) -> call);
+  }
+
   /** Returns a client that sees the spare's log directories through a filter. */
   private ClusterClient client(
       BalanceSite cluster, UnaryOperator<DescribeLogDirs.Response.Result> filter) {
-    Machine spare = cluster.spares.get(0);
+    return client(
+        cluster,
+        (broker, call) ->
+            call.map(
+                result ->
+                    broker == cluster.spares.get(0).id
+                            && result instanceof DescribeLogDirs.Response dirs
+                        ? new DescribeLogDirs.Response(
+                            0, dirs.errorCode(), dirs.results().stream().map(filter).toList())
+                        : result));
+  }
+
+  /** Returns a client that works while the first broker runs. */
+  private ClusterClient client(BalanceSite cluster, Interceptor interceptor) {
+    Machine first = cluster.brokers.get(0);
     return closer.add(
         new ClusterClient(
             () -> List.of(new HostPort("localhost", 0)),
             (address, id) ->
                 new KafkaSender() {
                   private final KafkaSender real =
-                      spare.broker().logCluster().client(id < 0 ? spare.id : id, "operator");
+                      first.broker().logCluster().client(id < 0 ? first.id : id, "operator");
 
                   @Override
                   @SuppressWarnings("unchecked") // The result keeps its type.
                   public <T> CompletableFuture<T> send(KafkaCall<?, T> call) {
                     return real.send(
-                        call.map(
-                            result ->
-                                id == spare.id && result instanceof DescribeLogDirs.Response dirs
-                                    ? (T)
-                                        new DescribeLogDirs.Response(
-                                            0,
-                                            dirs.errorCode(),
-                                            dirs.results().stream().map(filter).toList())
-                                    : result));
+                        (KafkaCall<?, T>) assertDoesNotThrow(() -> interceptor.apply(id, call)));
                   }
 
                   @Override
@@ -209,6 +225,42 @@ class BalanceAccidentsTest {
                     real.close();
                   }
                 }));
+  }
+
+  private static BalancePlan plan(ClusterClient client, BalanceGoal goal) {
+    return BalancePlan.propose(client, BalanceState.fetch(client), goal, PlanLimits.DEFAULT);
+  }
+
+  private static void expectFailure(Future<?> run, String text) {
+    String failure =
+        assertThrows(ExecutionException.class, () -> run.get(1, TimeUnit.MINUTES)).toString();
+    assertTrue(failure.contains(text), failure);
+  }
+
+  @Test
+  void drainGivesUpWhenAmqpCannotMoveOrItsBrokerFails() throws Exception {
+    BalanceSite cluster = closer.add(new BalanceSite(root, false, 1));
+    Layouts.withAmqp(cluster.brokers);
+    cluster.fill(1);
+    cluster.start(cluster.spares);
+    for (Machine broker : cluster.brokers) {
+      eventually(() -> assertTrue(cluster.logs(broker).toString().contains("__amqp_quorum")));
+    }
+    Machine spare = cluster.spares.get(0);
+    ClusterClient client = client(cluster);
+    BalancePlan plan = plan(client, BalanceGoal.drain(List.of(spare.id)));
+    assertTrue(plan.warnings().toString().contains("without the throttle"));
+
+    BalanceRun stalled = new BalanceRun(client, plan, 1024, 1000, notice -> {});
+    cluster.brokers.get(2).kill();
+    cluster.awaitLiveBrokers();
+    expectFailure(cluster.threads.submit(stalled::finish), "has yet to move its replicas");
+
+    BalanceRun resumed = new BalanceRun(client, plan, 1024, 1000, notice -> {});
+    spare.kill();
+    cluster.awaitLiveBrokers();
+    expectFailure(cluster.threads.submit(resumed::finish), "is down, and may have AMQP's");
+    cluster.run("drain --check " + spare.id).expect(1, "may have AMQP's replicas");
   }
 
   @Test
@@ -226,13 +278,7 @@ class BalanceAccidentsTest {
                     dir.totalBytes(),
                     free.get(),
                     false));
-    Supplier<BalancePlan> plan =
-        () ->
-            BalancePlan.propose(
-                client,
-                BalanceState.fetch(client),
-                BalanceGoal.drain(List.of(1)),
-                PlanLimits.DEFAULT);
+    Supplier<BalancePlan> plan = () -> plan(client, BalanceGoal.drain(List.of(1)));
     assertTrue(
         assertThrows(PlanException.class, plan::get).getMessage().contains("more than 85% full"));
 
@@ -248,9 +294,8 @@ class BalanceAccidentsTest {
             new BalanceRun(client, plan.get(), 1024, 60_000, notice -> {})::finish);
     eventually(() -> assertFalse(cluster.moving().isEmpty()));
     free.set(0);
-    String failure =
-        assertThrows(ExecutionException.class, () -> run.get(1, TimeUnit.MINUTES)).toString();
-    assertTrue(failure.contains("the disk of broker 4"), failure);
+
+    expectFailure(run, "the disk of broker 4");
     eventually(() -> assertEquals(Set.of(), cluster.moving()));
     cluster.run("rebalance").expect(1, "The drain of broker 1 is running or was interrupted");
     // Older releases of kafka-configs.sh refuse any change while a key's value is hidden.
@@ -268,7 +313,7 @@ class BalanceAccidentsTest {
     Set<TopicPartition> moving = cluster.moving();
     cluster.brokers.get(2).kill();
     cluster.awaitLiveBrokers();
-    new MoveThrottle(client(cluster, response -> response)).setRate(MoveThrottle.NONE);
+    new MoveThrottle(client(cluster)).setRate(MoveThrottle.NONE);
     for (TopicPartition partition : moving) {
       eventually(
           () ->
@@ -289,10 +334,8 @@ class BalanceAccidentsTest {
   @Test
   void planIsRefusedOnceItsTargetHasBeenDrained() throws Exception {
     BalanceSite cluster = grown(true);
-    ClusterClient client = client(cluster, response -> response);
-    BalancePlan plan =
-        BalancePlan.propose(
-            client, BalanceState.fetch(client), BalanceGoal.REBALANCE, PlanLimits.DEFAULT);
+    ClusterClient client = client(cluster);
+    BalancePlan plan = plan(client, BalanceGoal.REBALANCE);
     cluster.run("drain 4 --execute").expect(0, "can be switched off");
     assertThrows(PlanException.class, () -> new BalanceRun(client, plan, 1024, 1, notice -> {}));
     cluster.expectAtRest();

@@ -73,18 +73,17 @@ public record BalancePlan(
           String.join(" ", silent));
     }
     List<String> warnings = warnings(cluster, moves, goal, leaving, limits);
+    DrainCheck check = new DrainCheck(client, snapshot, goal.brokers());
+    if (goal.brokers().stream().anyMatch(check::hasAmqp)) {
+      warnings.add(
+          "After these moves, the AMQP server moves its own replicas, without the throttle.");
+    }
     if (snapshot.amqpMoves()) {
       warnings.add(
           "The AMQP server is moving its own replicas, so the disk use will still change.");
     }
     return new BalancePlan(
-        goal,
-        limits,
-        cluster,
-        moves,
-        resumed,
-        warnings,
-        drains ? new DrainCheck(client, snapshot, goal.brokers()).obstacle(leaving) : null);
+        goal, limits, cluster, moves, resumed, warnings, drains ? check.obstacle(leaving) : null);
   }
 
   /** Returns the reassignments in progress, and fails unless a run has started all of them. */

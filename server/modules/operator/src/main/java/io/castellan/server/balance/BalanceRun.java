@@ -47,6 +47,9 @@ public final class BalanceRun {
   private static final String STALLED =
       "the new replicas are not gaining on their leaders, so the throttle may be too low";
 
+  private static final String AMQP_PENDING =
+      "the AMQP server has yet to move its replicas, for which it must run on three other nodes";
+
   /** Receives a run's events, on its thread. */
   public interface Listener {
     default void onStarted(Move move) {}
@@ -71,6 +74,7 @@ public final class BalanceRun {
   private final double maxDiskUse;
 
   private boolean rateIsSet;
+  private long amqpBacklog;
   private long unblockedAtMs = Clock.SYSTEM.monotonicMs();
 
   /**
@@ -204,11 +208,6 @@ public final class BalanceRun {
     if (obstacle == null && timeLeft.isStalled() && plan.goal().kind() == BalanceGoal.Kind.AUTO) {
       obstacle = STALLED; // Nobody is watching who could raise the throttle.
     }
-    if (obstacle == null) {
-      unblockedAtMs = nowMs;
-    } else if (nowMs - unblockedAtMs > patienceMs) {
-      throw new PlanException("Gave up after " + duration(patienceMs) + ": " + obstacle + ".");
-    }
 
     String waitingFor =
         obstacle == null && yields ? "another tool's reassignment is in progress" : obstacle;
@@ -219,6 +218,17 @@ public final class BalanceRun {
     } else if (reached && plan.goal().kind() == BalanceGoal.Kind.REBALANCE) {
       unelected.addAll(cluster.partitions().keySet());
       elect(cluster);
+    }
+    if (obstacle == null
+        && AMQP_PENDING.equals(waitingFor)
+        && snapshot.amqpBacklog() >= amqpBacklog) {
+      obstacle = AMQP_PENDING;
+    }
+    amqpBacklog = snapshot.amqpBacklog();
+    if (obstacle == null) {
+      unblockedAtMs = nowMs;
+    } else if (nowMs - unblockedAtMs > patienceMs) {
+      throw new PlanException("Gave up after " + duration(patienceMs) + ": " + obstacle + ".");
     }
     report(snapshot, waitingFor, nowMs);
     return reached;
@@ -337,9 +347,7 @@ public final class BalanceRun {
     if (unmarked) {
       BalanceState.setDrained(client, brokers, true);
     }
-    return brokers.stream().anyMatch(check::hasAmqp)
-        ? "the AMQP server is moving its replicas, for which it must run on three other nodes"
-        : waitingFor;
+    return brokers.stream().anyMatch(check::hasAmqp) ? AMQP_PENDING : waitingFor;
   }
 
   private void report(LoadSnapshot snapshot, @Nullable String waitingFor, long nowMs) {

@@ -25,7 +25,7 @@ public final class LoadSnapshot {
   private final Map<Integer, BrokerDisks> disks = new TreeMap<>();
   private final Map<PartitionId, List<Integer>> offline = new HashMap<>();
   private final ClusterLoad load = new ClusterLoad(new TreeMap<>(), new TreeMap<>());
-  private final boolean amqpMoves;
+  private final List<Move> amqpMoves;
 
   /** Reads all but the traffic. It fails unless every live broker responds. */
   public LoadSnapshot(ClusterClient client) {
@@ -41,7 +41,10 @@ public final class LoadSnapshot {
    */
   public LoadSnapshot(ClusterClient client, Consumer<ClusterException> onSilence) {
     ReassignmentCalls.ongoing(client).forEach(move -> ongoing.put(move.partition(), move));
-    amqpMoves = ongoing.keySet().stream().anyMatch(id -> LogCluster.isPrivate(id.topic()));
+    amqpMoves =
+        ongoing.values().stream()
+            .filter(move -> LogCluster.isPrivate(move.partition().topic()))
+            .toList();
     Metadata.Response metadata = client.allMetadata();
     if (metadata.brokers().isEmpty()) {
       throw ClusterException.unavailable("The broker has no metadata yet.");
@@ -83,10 +86,7 @@ public final class LoadSnapshot {
                 move == null ? partition.replicaNodes() : move.to(),
                 partition.leaderId(),
                 partition.isrNodes(),
-                partition.replicaNodes().stream()
-                    .mapToLong(broker -> size(broker, id))
-                    .max()
-                    .orElse(0),
+                largest(partition.replicaNodes(), id),
                 0,
                 move != null || partition.leaderId() < 0));
     if (!partition.offlineReplicas().isEmpty()) {
@@ -114,7 +114,20 @@ public final class LoadSnapshot {
   }
 
   boolean amqpMoves() {
-    return amqpMoves;
+    return !amqpMoves.isEmpty();
+  }
+
+  /** Returns a number that falls whenever the AMQP server gains on a copy, or ends a move. */
+  long amqpBacklog() {
+    long backlog = amqpMoves.size() - copiedBytes(amqpMoves);
+    for (Move move : amqpMoves) {
+      backlog += move.adding().size() * largest(move.from(), move.partition());
+    }
+    return backlog;
+  }
+
+  private long largest(List<Integer> replicas, PartitionId id) {
+    return replicas.stream().mapToLong(broker -> size(broker, id)).max().orElse(0);
   }
 
   /** Returns the topics of which a broker has logs, whether the user may describe them or not. */
