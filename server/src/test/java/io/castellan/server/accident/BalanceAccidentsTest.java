@@ -9,12 +9,14 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.server.balance.BalanceGoal;
 import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.BalanceRun;
 import io.castellan.server.balance.BalanceState;
 import io.castellan.server.balance.MoveThrottle;
+import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
 import io.castellan.server.config.HostPort;
@@ -31,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -329,6 +332,48 @@ class BalanceAccidentsTest {
     // The broker's throttle rate could not be removed while it was down.
     cluster.run("drain 2 --cancel").expect(0, "nothing to cancel");
     cluster.expectAtRest();
+  }
+
+  @Test
+  void batchThatStartsDuringACancellationIsUndone() throws Exception {
+    BalanceSite cluster = grown(true);
+    AtomicBoolean holding = new AtomicBoolean();
+    CompletableFuture<Void> held = new CompletableFuture<>();
+    CompletableFuture<Void> listed = new CompletableFuture<>();
+    ClusterClient client =
+        client(
+            cluster,
+            (broker, call) -> {
+              if (holding.get() && call.api() == ApiKey.ALTER_PARTITION_REASSIGNMENTS) {
+                held.complete(null);
+                listed.get(1, TimeUnit.MINUTES);
+              }
+              return call;
+            });
+    BalanceRun run =
+        new BalanceRun(client, plan(client, BalanceGoal.REBALANCE), 1024, 60_000, notice -> {});
+    holding.set(true);
+    Future<?> finished = cluster.threads.submit(run::finish);
+    held.get(1, TimeUnit.MINUTES);
+
+    // The cancellation finds no move, and goes on only when the run has started some and ended.
+    Interceptor slow =
+        (broker, call) -> {
+          if (listed.isDone()) {
+            expectFailure(finished, "has cancelled");
+          }
+          return call.map(
+              result -> {
+                if (call.api() == ApiKey.LIST_PARTITION_REASSIGNMENTS) {
+                  listed.complete(null);
+                }
+                return result;
+              });
+        };
+    RunCanceller.cancel(client(cluster, slow), notice -> {});
+
+    cluster.expectAtRest();
+    assertEquals(0, cluster.replicasOn(cluster.spares.get(0)));
   }
 
   @Test

@@ -105,7 +105,7 @@ public final class BalanceRun {
         .anyMatch(move -> !Collections.disjoint(move.adding(), state.drained()))) {
       throw new PlanException("A broker has been drained since the plan was made. Make it again.");
     }
-    claim = state.take(client, plan.goal());
+    claim = state.take(client, plan.goal(), false);
     plan.resumed().forEach(moves::onStarted);
     moves.add(plan.moves());
   }
@@ -137,10 +137,13 @@ public final class BalanceRun {
     return outcome;
   }
 
-  /** Without a claim the run was cancelled, perhaps just before its last batch started. */
+  /**
+   * A cancellation may have missed the last batch, so only a run that takes over inherits the
+   * moves.
+   */
   private boolean cleanUp(boolean releases) {
     BalanceState.Claim current = BalanceState.fetch(client).claim();
-    if (current == null || current.equals(claim)) {
+    if (current == null || current.cancels() || current.equals(claim)) {
       RunCanceller.undo(client, moves.active(), listener::onNotice);
     }
     if (releases) {

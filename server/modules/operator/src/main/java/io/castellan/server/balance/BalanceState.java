@@ -30,18 +30,19 @@ public final class BalanceState {
   private static final Pattern RUN =
       Pattern.compile(
           Pattern.quote(BalanceKeys.RUN)
-              + "(\\d{1,18})\\.(rebalance|drain|auto)((?:\\.\\d{1,10})*+)");
+              + "(\\d{1,18})\\.(rebalance|drain|auto)((?:\\.\\d{1,10})*+)(\\.cancel)?");
 
   private static final int MAX_STEP = 1_000_000;
 
-  /** A run's entry. */
-  record Claim(long epoch, BalanceGoal goal) {
+  /** The entry of a run, or of the command that cancels it. */
+  record Claim(long epoch, BalanceGoal goal, boolean cancels) {
     String key() {
       return BalanceKeys.RUN
           + epoch
           + "."
           + goal.kind().name().toLowerCase(Locale.ROOT)
-          + goal.brokers().stream().map(id -> "." + id).collect(Collectors.joining());
+          + goal.brokers().stream().map(id -> "." + id).collect(Collectors.joining())
+          + (cancels ? ".cancel" : "");
     }
   }
 
@@ -81,7 +82,8 @@ public final class BalanceState {
         .forEach(id -> brokers.add((int) Long.parseLong(id)));
     return new Claim(
         Long.parseLong(key.group(1)),
-        new BalanceGoal(BalanceGoal.Kind.valueOf(key.group(2).toUpperCase(Locale.ROOT)), brokers));
+        new BalanceGoal(BalanceGoal.Kind.valueOf(key.group(2).toUpperCase(Locale.ROOT)), brokers),
+        key.group(4) != null);
   }
 
   /** Fails if a run with another goal is unfinished. The automatic balancer gives way. */
@@ -98,12 +100,12 @@ public final class BalanceState {
    * Fences the present run. The epoch's step is random, so that two at once get different ones, and
    * larger for an operator than for the automatic balancer.
    */
-  Claim take(ClusterClient client, BalanceGoal goal) {
+  Claim take(ClusterClient client, BalanceGoal goal, boolean cancels) {
     Claim last = claim();
     int step =
         ThreadLocalRandom.current().nextInt(1, MAX_STEP)
             + (goal.kind() == BalanceGoal.Kind.AUTO ? 0 : MAX_STEP);
-    Claim next = new Claim((last == null ? 0 : last.epoch) + step, goal);
+    Claim next = new Claim((last == null ? 0 : last.epoch) + step, goal, cancels);
     Map<String, String> changes = deletionsUpTo(next);
     changes.put(next.key(), "true");
     new ConfigAdmin(client).alterDefaults(changes);

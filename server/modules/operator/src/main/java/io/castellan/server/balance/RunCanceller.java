@@ -27,7 +27,7 @@ public final class RunCanceller {
       return;
     }
     ReassignmentCalls.cancel(client, List.of()); // Fails without the permission.
-    BalanceState.Claim claim = state.take(client, goal);
+    BalanceState.Claim claim = state.take(client, goal, true);
     undo(client, List.of(), notices);
     BalanceState.fetch(client).release(client, claim);
     notices.accept("Cancelled the " + goal + ".");
