@@ -356,7 +356,10 @@ public final class BalanceRun {
   private void report(LoadSnapshot snapshot, @Nullable String waitingFor, long nowMs) {
     long total = moves.doneBytes() + snapshot.load().bytesToCopy(moves.open());
     long copied = Math.min(total, moves.doneBytes() + snapshot.copiedBytes(moves.active()));
-    timeLeft.record(total - copied, nowMs);
+    timeLeft.record(
+        total - copied,
+        MoveScheduler.backlogs(snapshot.load(), moves.open(), snapshot::size),
+        nowMs);
     Long leftMs = timeLeft.estimateMs();
     String delay = waitingFor;
     if (delay == null && timeLeft.isStalled()) {

@@ -136,7 +136,7 @@ public final class LoadSnapshot {
     return found == null ? Stream.empty() : found.topics();
   }
 
-  private long size(int broker, PartitionId id) {
+  long size(int broker, PartitionId id) {
     BrokerDisks found = disks.get(broker);
     return found == null ? 0 : found.size(id);
   }

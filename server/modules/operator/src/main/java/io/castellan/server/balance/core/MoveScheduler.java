@@ -1,11 +1,12 @@
 package io.castellan.server.balance.core;
 
+import io.castellan.server.kafkaclient.PartitionId;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.function.ToLongBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,9 @@ public final class MoveScheduler {
 
   /** A broker gets about this much work at a time, but at least one copy. */
   private static final int BATCH_SECONDS = 60;
+
+  /** What one throttle limits. */
+  public record Flow(int broker, boolean sends) {}
 
   /** What a broker sends or receives for the moves in progress. */
   private static final class Work {
@@ -122,12 +126,26 @@ public final class MoveScheduler {
 
   /** Returns how long the busiest broker needs for these moves at a throttle. */
   public static long durationMs(ClusterLoad cluster, Collection<Move> moves, long throttle) {
-    MoveScheduler all = new MoveScheduler(cluster, moves, throttle, 1);
     long bytes =
-        Stream.concat(all.sending.values().stream(), all.receiving.values().stream())
-            .mapToLong(work -> work.bytes)
-            .max()
-            .orElse(0);
+        backlogs(cluster, moves, (broker, id) -> 0).values().stream().reduce(0L, Math::max);
     return (long) (1000.0 * bytes / throttle);
+  }
+
+  /**
+   * Returns the bytes that each broker has yet to send, and to receive, given the new replicas'
+   * sizes.
+   */
+  public static Map<Flow, Long> backlogs(
+      ClusterLoad cluster, Collection<Move> moves, ToLongBiFunction<Integer, PartitionId> copied) {
+    Map<Flow, Long> backlogs = new HashMap<>();
+    for (Move move : moves) {
+      ClusterLoad.Partition partition = cluster.partition(move.partition());
+      for (int id : move.adding()) {
+        long bytes = partition.bytes() - copied.applyAsLong(id, move.partition());
+        backlogs.merge(new Flow(partition.leader(), true), bytes, Long::sum);
+        backlogs.merge(new Flow(id, false), bytes, Long::sum);
+      }
+    }
+    return backlogs;
   }
 }

@@ -122,14 +122,28 @@ class MoveSchedulingTest {
   }
 
   @Test
+  void timeLeftIsThatOfTheBusiestBroker() {
+    List<Move> moves =
+        List.of(
+            moves(1, 1000, 0).get(0),
+            new Move(put(cluster, "u", 0, List.of(2), 200, 0), List.of(2), List.of(1)));
+    TimeLeft time = new TimeLeft();
+
+    time.record(1200, MoveScheduler.backlogs(cluster, moves, (broker, id) -> 0), 0);
+    time.record(1000, MoveScheduler.backlogs(cluster, moves, (broker, id) -> 100), 1000);
+
+    assertEquals(9000, time.estimateMs());
+  }
+
+  @Test
   void timeLeftFollowsTheLastMinute() {
     TimeLeft time = new TimeLeft();
-    time.record(1000, 0);
+    time.record(1000, Map.of(), 0);
     assertNull(time.estimateMs());
-    time.record(900, 10_000);
+    time.record(900, Map.of(), 10_000);
     assertEquals(90_000, time.estimateMs());
     assertFalse(time.isStalled());
-    time.record(950, 70_000);
+    time.record(950, Map.of(), 70_000);
     assertTrue(time.isStalled());
   }
 }
