@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
 import io.castellan.server.balance.BalanceGoal;
 import io.castellan.server.balance.BalancePlan;
@@ -35,6 +36,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
@@ -377,12 +379,27 @@ class BalanceAccidentsTest {
   }
 
   @Test
-  void planIsRefusedOnceItsTargetHasBeenDrained() throws Exception {
+  void planIsRefusedWithADrainedTargetOrOutdatedMetadata() throws Exception {
     BalanceSite cluster = grown(true);
     ClusterClient client = client(cluster);
     BalancePlan plan = plan(client, BalanceGoal.REBALANCE);
     cluster.run("drain 4 --execute").expect(0, "can be switched off");
     assertThrows(PlanException.class, () -> new BalanceRun(client, plan, 1024, 1, notice -> {}));
+
+    AtomicReference<Object> frozen = new AtomicReference<>();
+    ClusterClient outdated =
+        client(
+            cluster,
+            (broker, call) ->
+                call.map(
+                    result ->
+                        result instanceof DescribeConfigs.Response
+                            ? frozen.updateAndGet(first -> first == null ? result : first)
+                            : result));
+    BalancePlan later = plan(client, BalanceGoal.REBALANCE);
+    expectFailure(
+        cluster.threads.submit(() -> new BalanceRun(outdated, later, 1024, 1, notice -> {})),
+        "outdated metadata");
     cluster.expectAtRest();
   }
 

@@ -106,25 +106,25 @@ public final class BalanceState {
         ThreadLocalRandom.current().nextInt(1, MAX_STEP)
             + (goal.kind() == BalanceGoal.Kind.AUTO ? 0 : MAX_STEP);
     Claim next = new Claim((last == null ? 0 : last.epoch) + step, goal, cancels);
-    Map<String, String> changes = deletionsUpTo(next);
-    changes.put(next.key(), "true");
-    new ConfigAdmin(client).alterDefaults(changes);
+    ConfigAdmin configs = new ConfigAdmin(client);
+    configs.alterDefaults(Map.of(next.key(), "true"));
+    if (configs.defaultKeys().equals(keys)) {
+      configs.alterDefaults(Map.of(next.key(), ""));
+      throw new PlanException(
+          "The broker that was asked has outdated metadata, as when its disk is full. Connect to another one.");
+    }
     return next;
   }
 
-  /** Records that a run has ended, and spares one that has taken its place. */
+  /** Records that a run and those before it have ended, and spares one that has taken its place. */
   void release(ClusterClient client, Claim own) {
     if (keys.contains(own.key())) {
-      new ConfigAdmin(client).alterDefaults(deletionsUpTo(own));
+      new ConfigAdmin(client)
+          .alterDefaults(
+              claims()
+                  .filter(claim -> claim.epoch <= own.epoch)
+                  .collect(Collectors.toMap(Claim::key, claim -> "")));
     }
-  }
-
-  private Map<String, String> deletionsUpTo(Claim last) {
-    Map<String, String> deletions = new TreeMap<>();
-    claims()
-        .filter(claim -> claim.epoch <= last.epoch)
-        .forEach(claim -> deletions.put(claim.key(), ""));
-    return deletions;
   }
 
   /** Adds or removes brokers' marks. */
