@@ -14,10 +14,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.common.acl.AccessControlEntry;
+import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.errors.SaslAuthenticationException;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourcePattern;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -203,6 +211,26 @@ class AccessRoutesTest {
     api.api("PUT", "/access/quotas", Map.of("user", "..", "key", "producer_byte_rate", "value", 1))
         .expect(400)
         .expectText("not valid znode names");
+  }
+
+  @Test
+  void planWarnsOfTopicsThatTheUserCannotSee() throws Exception {
+    WebConsoleTestClient bob = node.clientOf("bob");
+    String plan = "/api/v1/brokers/reassignments/plan";
+    AclBinding describe =
+        new AclBinding(
+            new ResourcePattern(ResourceType.CLUSTER, "kafka-cluster", PatternType.LITERAL),
+            new AccessControlEntry(
+                "User:bob", "*", AclOperation.DESCRIBE, AclPermissionType.ALLOW));
+    admin.createTopics(List.of(new NewTopic("hidden", 1, (short) 1))).all().get();
+    admin.createAcls(List.of(describe)).all().get();
+    try {
+      WebConsoleTestClient.await(() -> bob.get(plan).body().contains("the plan leaves them out"));
+      assertEquals(0, api.get(plan).expect(200).json().get("warnings").size());
+    } finally {
+      admin.deleteAcls(List.of(describe.toFilter())).all().get();
+      WebConsoleTestClient.await(() -> bob.get(plan).status() == 403);
+    }
   }
 
   @Test

@@ -78,6 +78,10 @@ public record BalancePlan(
       warnings.add(
           "After these moves, the AMQP server moves its own replicas, without the throttle.");
     }
+    if (!drains && new DrainCheck(client, snapshot, known).hidesTopics()) {
+      warnings.add(
+          "The cluster's ACLs hide some topics from this user, so the plan leaves them out.");
+    }
     if (snapshot.amqpMoves()) {
       warnings.add(
           "The AMQP server is moving its own replicas, so the disk use will still change.");

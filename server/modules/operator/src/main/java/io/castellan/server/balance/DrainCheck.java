@@ -165,8 +165,14 @@ final class DrainCheck {
     return snapshot.topicsOn(broker).anyMatch(LogCluster::isPrivate);
   }
 
-  /** A broker that is down cannot list its logs, so it may have any topic that another has. */
   private @Nullable String hiddenTopic() {
+    return hidesTopics()
+        ? "The cluster's ACLs hide some topics from this user, so their replicas would stay behind."
+        : null;
+  }
+
+  /** A broker that is down cannot list its logs, so it may have any topic that another has. */
+  boolean hidesTopics() {
     Set<Integer> live = snapshot.load().brokers().keySet();
     Set<String> unlisted =
         (live.containsAll(brokers) ? brokers : live)
@@ -176,9 +182,7 @@ final class DrainCheck {
                 .collect(Collectors.toCollection(TreeSet::new));
     snapshot.load().partitions().keySet().forEach(id -> unlisted.remove(id.topic()));
     return client.metadata(unlisted).topics().stream()
-            .anyMatch(topic -> topic.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code())
-        ? "The cluster's ACLs hide some topics from this user, so their replicas would stay behind."
-        : null;
+        .anyMatch(topic -> topic.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code());
   }
 
   /** Returns the voters of the KRaft quorum, or null in ZooKeeper mode. */
