@@ -12,15 +12,19 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.server.balance.AutoBalancer;
 import io.castellan.server.balance.BalanceGoal;
 import io.castellan.server.balance.BalancePlan;
 import io.castellan.server.balance.BalanceRun;
 import io.castellan.server.balance.BalanceState;
+import io.castellan.server.balance.ConfigAdmin;
 import io.castellan.server.balance.MoveThrottle;
 import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
+import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.HostPort;
+import io.castellan.server.config.Settings;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.KafkaSender;
@@ -32,6 +36,8 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -192,21 +198,6 @@ class BalanceAccidentsTest {
     return client(cluster, (broker, call) -> call);
   }
 
-  /** Returns a client that sees the spare's log directories through a filter. */
-  private ClusterClient client(
-      BalanceSite cluster, UnaryOperator<DescribeLogDirs.Response.Result> filter) {
-    return client(
-        cluster,
-        (broker, call) ->
-            call.map(
-                result ->
-                    broker == cluster.spares.get(0).id
-                            && result instanceof DescribeLogDirs.Response dirs
-                        ? new DescribeLogDirs.Response(
-                            0, dirs.errorCode(), dirs.results().stream().map(filter).toList())
-                        : result));
-  }
-
   /** Returns a client that works while the first broker runs. */
   private ClusterClient client(BalanceSite cluster, Interceptor interceptor) {
     Machine first = cluster.brokers.get(0);
@@ -230,6 +221,19 @@ class BalanceAccidentsTest {
                     real.close();
                   }
                 }));
+  }
+
+  private static KafkaCall<?, ?> withFreeSpace(KafkaCall<?, ?> call, long bytes) {
+    UnaryOperator<DescribeLogDirs.Response.Result> change =
+        dir ->
+            new DescribeLogDirs.Response.Result(
+                dir.errorCode(), dir.logDir(), dir.topics(), dir.totalBytes(), bytes, false);
+    return call.map(
+        result ->
+            result instanceof DescribeLogDirs.Response dirs
+                ? new DescribeLogDirs.Response(
+                    0, dirs.errorCode(), dirs.results().stream().map(change).toList())
+                : result);
   }
 
   private static BalancePlan plan(ClusterClient client, BalanceGoal goal) {
@@ -273,16 +277,7 @@ class BalanceAccidentsTest {
     BalanceSite cluster = grown(true);
     AtomicLong free = new AtomicLong(1 << 20);
     ClusterClient client =
-        client(
-            cluster,
-            dir ->
-                new DescribeLogDirs.Response.Result(
-                    dir.errorCode(),
-                    dir.logDir(),
-                    dir.topics(),
-                    dir.totalBytes(),
-                    free.get(),
-                    false));
+        client(cluster, (broker, call) -> broker == 4 ? withFreeSpace(call, free.get()) : call);
     Supplier<BalancePlan> plan = () -> plan(client, BalanceGoal.drain(List.of(1)));
     assertTrue(
         assertThrows(PlanException.class, plan::get).getMessage().contains("more than 85% full"));
@@ -334,6 +329,64 @@ class BalanceAccidentsTest {
     // The broker's throttle rate could not be removed while it was down.
     cluster.run("drain 2 --cancel").expect(0, "nothing to cancel");
     cluster.expectAtRest();
+  }
+
+  @Test
+  void automaticBalancingObeysItsKeysAndUndoesMovesToADeadTarget() throws Exception {
+    BalanceSite cluster = grown(false);
+    Machine spare = cluster.spares.get(0);
+    int self = cluster.brokers.get(0).id;
+    // The brokers that have data are half full.
+    ClusterClient client =
+        client(cluster, (broker, call) -> broker == spare.id ? call : withFreeSpace(call, 9 << 20));
+    Settings settings =
+        BrokerConfig.of(
+                Map.of(
+                    "zookeeper.connect",
+                    "localhost",
+                    "castellan.auto.balance.throttle.bytes",
+                    "1024",
+                    "castellan.auto.balance.max.disk.percent",
+                    "45"))
+            .settings();
+    AutoBalancer balancer = new AutoBalancer(settings);
+    cluster.expectAtRest();
+    balancer.check(client, self);
+    ExecutorService thread = Executors.newSingleThreadExecutor();
+    closer.<AutoCloseable>add(thread::shutdownNow);
+    Future<?> run =
+        thread.submit(
+            () -> {
+              cluster.site.log.capture("balancer");
+              balancer.check(client, self);
+              return balancer;
+            });
+    eventually(
+        () ->
+            assertFalse(cluster.site.log.linesWith("is more than 45% full partition=").isEmpty()));
+    String rate = spare.id + " follower.replication.throttled.rate=1024";
+    eventually(() -> assertTrue(cluster.leftovers().contains(rate)));
+
+    // The next batch restores a rate that kafka-reassign-partitions.sh --verify has deleted.
+    for (Machine broker : cluster.brokers) {
+      new ConfigAdmin(client)
+          .alter(broker.id, Map.of(MoveThrottle.RATE_KEYS.get(broker == spare ? 1 : 0), ""));
+    }
+    eventually(
+        () -> {
+          assertTrue(cluster.leftovers().contains(rate));
+          assertFalse(cluster.moving().isEmpty());
+        });
+
+    run.cancel(true);
+    thread.shutdown();
+    assertTrue(thread.awaitTermination(1, TimeUnit.MINUTES));
+    spare.kill();
+    cluster.awaitLiveBrokers();
+    new AutoBalancer(settings).check(client, self);
+
+    eventually(() -> assertEquals(Set.of(), cluster.moving()));
+    eventually(() -> assertEquals(Set.of(), cluster.leftovers()));
   }
 
   @Test
