@@ -167,6 +167,7 @@ class BalanceAccidentsTest {
     cluster.awaitLiveBrokers();
     cluster.run("rebalance --execute").expect(1, "Start it, or drain it");
     cluster.run("drain --execute " + target.id).expect(0, "can be switched off");
+    cluster.run("drain --check " + target.id).expect(0, "can be switched off");
     cluster.expectAtRest();
   }
 
@@ -460,6 +461,8 @@ class BalanceAccidentsTest {
   void drainedVoterMustKeepRunningAndStaysEmptyUntilTheDrainIsCancelled() throws Exception {
     BalanceSite cluster = grown(true);
     cluster.run("drain 9").expect(1, "Broker 9 is not running and has no replicas");
+    cluster.run("drain 9 --check").expect(1, "If the id is right, add --if-exists");
+    cluster.run("drain 9 --check --if-exists").expect(0, "can be switched off");
     cluster.run("drain 1,2 --execute").expect(1, "the drain would leave 2 brokers");
     cluster.run("drain 1 --check").expect(1, "Broker 1 still has 24 replicas");
     cluster.run("drain 1 --execute").expect(0, "do not switch it off: it is a voter");

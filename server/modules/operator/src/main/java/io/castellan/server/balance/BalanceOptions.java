@@ -46,6 +46,12 @@ final class BalanceOptions {
         arity = "0",
         description = "Only say whether the nodes can be switched off, and exit with 1 if not")
     boolean check;
+
+    @Option(
+        names = "--if-exists",
+        arity = "0",
+        description = "With --check, also pass an id of which the cluster shows no trace")
+    boolean ifExists;
   }
 
   @Option(

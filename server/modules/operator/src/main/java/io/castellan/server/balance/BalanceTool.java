@@ -73,7 +73,7 @@ public final class BalanceTool {
                 drains ? BalanceGoal.drain(drain.brokers) : BalanceGoal.REBALANCE,
                 out);
         if (drain.check) {
-          return tool.checkDrained() ? 0 : EXIT_FAILURE;
+          return tool.checkDrained(drain.ifExists) ? 0 : EXIT_FAILURE;
         } else if (options.cancel) {
           tool.cancel();
         } else {
@@ -137,8 +137,11 @@ public final class BalanceTool {
     marked.forEach(id -> printer.onNotice("Broker " + id + " may get replicas again."));
   }
 
-  private boolean checkDrained() {
+  private boolean checkDrained(boolean ifExists) {
     DrainCheck check = new DrainCheck(client, new LoadSnapshot(client), goal.brokers());
+    if (!ifExists) {
+      check.requireKnown();
+    }
     return check.canSwitchOff(printer::onNotice);
   }
 }

@@ -102,6 +102,19 @@ final class DrainCheck {
     return voters == null || Collections.disjoint(voters, brokers);
   }
 
+  /** Fails for an id that may be mistyped, since the broker that was meant would pass for empty. */
+  void requireKnown() {
+    Set<Integer> known = snapshot.load().shares().keySet();
+    for (int id : brokers) {
+      if (!known.contains(id) && kafkaReplicas(id) == 0 && !mayHideAmqp(id) && !wasDrained(id)) {
+        throw new PlanException(
+            "Broker "
+                + id
+                + " is not running, has no replicas and was not drained. If the id is right, add --if-exists.");
+      }
+    }
+  }
+
   /** Returns what the brokers still have, or null if they are empty. */
   private @Nullable String remainder() {
     for (int id : brokers) {
