@@ -10,8 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
 import io.castellan.kafka.protocol.message.DescribeLogDirs;
+import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.balance.AutoBalancer;
 import io.castellan.server.balance.BalanceGoal;
 import io.castellan.server.balance.BalancePlan;
@@ -19,6 +21,7 @@ import io.castellan.server.balance.BalanceRun;
 import io.castellan.server.balance.BalanceState;
 import io.castellan.server.balance.ConfigAdmin;
 import io.castellan.server.balance.MoveThrottle;
+import io.castellan.server.balance.QuorumProbe;
 import io.castellan.server.balance.RunCanceller;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.balance.core.PlanLimits;
@@ -47,6 +50,7 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.NewPartitionReassignment;
@@ -222,6 +226,23 @@ class BalanceAccidentsTest {
                     real.close();
                   }
                 }));
+  }
+
+  private static DescribeQuorum.Response onlyCaughtUp(int current) {
+    var nodes =
+        Stream.of(1, 2, 3, 4)
+            .map(
+                id ->
+                    new DescribeQuorum.Response.ReplicaState(
+                        id, Uuid.ZERO, 0, 60_000, id == current ? 60_000 : 0))
+            .toList();
+    var quorum =
+        new DescribeQuorum.Response.Partition(0, (short) 0, null, current, 1, 0, nodes, List.of());
+    return new DescribeQuorum.Response(
+        (short) 0,
+        null,
+        List.of(new DescribeQuorum.Response.Topic("", List.of(quorum))),
+        List.of());
   }
 
   private static KafkaCall<?, ?> withFreeSpace(KafkaCall<?, ?> call, long bytes) {
@@ -454,6 +475,19 @@ class BalanceAccidentsTest {
     expectFailure(
         cluster.threads.submit(() -> new BalanceRun(outdated, later, 1024, 1, notice -> {})),
         "outdated metadata");
+
+    AtomicLong asked = new AtomicLong();
+    ClusterClient wary =
+        client(
+            cluster,
+            (broker, call) -> {
+              asked.set(broker);
+              return call.map(
+                  result -> result instanceof DescribeQuorum.Response ? onlyCaughtUp(3) : result);
+            });
+    QuorumProbe.avoidStaleBrokers(wary);
+    BalanceState.fetch(wary);
+    assertEquals(3, asked.get());
     cluster.expectAtRest();
   }
 

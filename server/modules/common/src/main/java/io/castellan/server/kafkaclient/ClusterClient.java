@@ -151,6 +151,11 @@ public final class ClusterClient implements AutoCloseable {
             "The broker in this process is not running yet. Its log says what it is waiting for.");
   }
 
+  /** Makes a live broker the first that {@link #sendToAnyBroker} tries. */
+  public void prefer(int brokerId) {
+    lastResponder = brokers.get(brokerId);
+  }
+
   private Set<HostPort> candidates() {
     Set<HostPort> candidates = new LinkedHashSet<>();
     HostPort last = lastResponder;

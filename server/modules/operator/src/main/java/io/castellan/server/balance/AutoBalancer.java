@@ -83,6 +83,7 @@ public final class AutoBalancer implements BalanceRun.Listener {
   }
 
   private @Nullable BalancePlan propose(ClusterClient client) {
+    QuorumProbe.avoidStaleBrokers(client);
     BalanceState state = BalanceState.fetch(client);
     state.requireFreeFor(new BalanceGoal(BalanceGoal.Kind.AUTO, new TreeSet<>()));
     LoadSnapshot snapshot = new LoadSnapshot(client);

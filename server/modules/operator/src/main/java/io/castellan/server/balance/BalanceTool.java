@@ -72,6 +72,7 @@ public final class BalanceTool {
                 options,
                 drains ? BalanceGoal.drain(drain.brokers) : BalanceGoal.REBALANCE,
                 out);
+        QuorumProbe.avoidStaleBrokers(client);
         if (drain.check) {
           return tool.checkDrained(drain.ifExists) ? 0 : EXIT_FAILURE;
         } else if (options.cancel) {

@@ -10,6 +10,7 @@ import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
 import java.util.HashMap;
@@ -22,7 +23,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import java.util.stream.IntStream;
 
 /** Reads and changes dynamic configs. A change waits a little for the brokers to apply it. */
 public final class ConfigAdmin {
@@ -78,7 +78,7 @@ public final class ConfigAdmin {
    */
   public Map<String, List<String>> topicValues(Collection<String> topics, List<String> keys) {
     Map<String, List<String>> values = new TreeMap<>();
-    for (List<String> batch : batches(topics)) {
+    for (List<String> batch : RequestBatches.of(topics, TOPICS_PER_REQUEST)) {
       for (var result :
           client.sendToAnyBroker(BulkConfigRequests.describe(TOPIC, batch, keys)).results()) {
         boolean denied = result.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code();
@@ -96,7 +96,7 @@ public final class ConfigAdmin {
 
   /** Gives topics a value for each key, of which an empty one deletes it. */
   public void alterTopics(List<String> keys, Map<String, List<String>> all) {
-    for (List<String> batch : batches(all.keySet())) {
+    for (List<String> batch : RequestBatches.of(all.keySet(), TOPICS_PER_REQUEST)) {
       Map<String, List<String>> values = new TreeMap<>(all);
       values.keySet().retainAll(Set.copyOf(batch));
       check(client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, keys, values)), "topic ");
@@ -121,13 +121,6 @@ public final class ConfigAdmin {
           client.sendToAnyBroker(BulkConfigRequests.alter(TOPIC, List.of(key), values, true)),
           "topic ");
     }
-  }
-
-  private static List<List<String>> batches(Collection<String> topics) {
-    List<String> names = List.copyOf(topics);
-    return IntStream.iterate(0, from -> from < names.size(), from -> from + TOPICS_PER_REQUEST)
-        .mapToObj(from -> names.subList(from, Math.min(names.size(), from + TOPICS_PER_REQUEST)))
-        .toList();
   }
 
   private static KafkaCall<?, DescribeConfigs.Response> describeBroker(String name) {

@@ -3,16 +3,12 @@ package io.castellan.server.balance;
 import static io.castellan.server.text.NumberAndTimeFormatter.count;
 
 import io.castellan.kafka.protocol.ErrorCode;
-import io.castellan.kafka.protocol.message.DescribeQuorum;
 import io.castellan.server.balance.core.ClusterLoad;
 import io.castellan.server.balance.core.PlanException;
 import io.castellan.server.kafkaclient.ClusterClient;
-import io.castellan.server.kafkaclient.ClusterException;
-import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.logs.LogCluster;
 import java.util.Collections;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -72,7 +68,7 @@ final class DrainCheck {
               + BalanceGoal.drain(brokers).command()
               + " --execute has completed.");
     }
-    Set<Integer> voters = voters();
+    Set<Integer> voters = QuorumProbe.voters(client);
     for (int id : brokers) {
       String empty =
           "Broker "
@@ -196,29 +192,5 @@ final class DrainCheck {
     snapshot.load().partitions().keySet().forEach(id -> unlisted.remove(id.topic()));
     return client.metadata(unlisted).topics().stream()
         .anyMatch(topic -> topic.errorCode() == ErrorCode.TOPIC_AUTHORIZATION_FAILED.code());
-  }
-
-  /** Returns the voters of the KRaft quorum, or null in ZooKeeper mode. */
-  private @Nullable Set<Integer> voters() {
-    var topic =
-        new DescribeQuorum.Request.Topic(
-            "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)));
-    try {
-      var response =
-          client.sendToAnyBroker(
-              KafkaCall.of(
-                  new DescribeQuorum.Request(List.of(topic)), DescribeQuorum.Response.class));
-      ClusterException.check(response.errorCode(), null, "describe the KRaft quorum");
-      var quorum = response.topics().get(0).partitions().get(0);
-      ClusterException.check(quorum.errorCode(), null, "describe the KRaft quorum");
-      return quorum.currentVoters().stream()
-          .map(voter -> voter.replicaId())
-          .collect(Collectors.toSet());
-    } catch (ClusterException e) {
-      if (e.error() == ErrorCode.UNSUPPORTED_VERSION) {
-        return null;
-      }
-      throw e;
-    }
   }
 }

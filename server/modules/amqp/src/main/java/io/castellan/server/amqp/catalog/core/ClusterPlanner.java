@@ -177,8 +177,7 @@ public final class ClusterPlanner {
       List<Integer> replicas =
           new ArrayList<>(joined ? layout.next(topic, partition) : now.replicas());
       // A partition that is moving lists its old and its new replicas. Reordering them would
-      // replace
-      // that reassignment with one that keeps them all.
+      // replace that reassignment with one that keeps them all.
       int leader =
           topic.balancing() && replicas.size() > topic.replicas()
               ? now.leader()

@@ -1,0 +1,76 @@
+package io.castellan.server.balance;
+
+import io.castellan.kafka.protocol.ErrorCode;
+import io.castellan.kafka.protocol.message.DescribeQuorum;
+import io.castellan.kafka.protocol.message.DescribeQuorum.Response.ReplicaState;
+import io.castellan.server.kafkaclient.ClusterClient;
+import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.KafkaCall;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** What the KRaft quorum's leader knows of the other nodes. */
+public final class QuorumProbe {
+  private static final long STALE_MS = 5_000;
+
+  private QuorumProbe() {}
+
+  /** Returns the voters, or null in ZooKeeper mode. */
+  static @Nullable Set<Integer> voters(ClusterClient client) {
+    var quorum = describe(client);
+    return quorum == null
+        ? null
+        : quorum.currentVoters().stream().map(ReplicaState::replicaId).collect(Collectors.toSet());
+  }
+
+  /**
+   * A broker whose metadata disk is full stays live with outdated metadata. If there is one, the
+   * client turns to another.
+   */
+  public static void avoidStaleBrokers(ClusterClient client) {
+    DescribeQuorum.Response.Partition quorum;
+    try {
+      quorum = describe(client);
+    } catch (ClusterException e) {
+      return; // The next request meets the same failure, if it matters.
+    }
+    if (quorum != null) {
+      List<ReplicaState> nodes =
+          Stream.concat(quorum.currentVoters().stream(), quorum.observers().stream()).toList();
+      long nowMs = nodes.stream().mapToLong(ReplicaState::lastCaughtUpTimestamp).max().orElse(0);
+      List<Integer> current =
+          nodes.stream()
+              .filter(node -> nowMs - node.lastCaughtUpTimestamp() < STALE_MS)
+              .map(ReplicaState::replicaId)
+              .toList();
+      List<Integer> live = client.liveBrokers();
+      if (!current.containsAll(live)) {
+        live.stream().filter(current::contains).findFirst().ifPresent(client::prefer);
+      }
+    }
+  }
+
+  private static DescribeQuorum.Response.@Nullable Partition describe(ClusterClient client) {
+    var topic =
+        new DescribeQuorum.Request.Topic(
+            "__cluster_metadata", List.of(new DescribeQuorum.Request.Partition(0)));
+    try {
+      var response =
+          client.sendToAnyBroker(
+              KafkaCall.of(
+                  new DescribeQuorum.Request(List.of(topic)), DescribeQuorum.Response.class));
+      ClusterException.check(response.errorCode(), null, "describe the KRaft quorum");
+      var quorum = response.topics().get(0).partitions().get(0);
+      ClusterException.check(quorum.errorCode(), null, "describe the KRaft quorum");
+      return quorum;
+    } catch (ClusterException e) {
+      if (e.error() == ErrorCode.UNSUPPORTED_VERSION) {
+        return null;
+      }
+      throw e;
+    }
+  }
+}
