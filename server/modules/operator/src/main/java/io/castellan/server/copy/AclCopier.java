@@ -8,6 +8,7 @@ import io.castellan.kafka.protocol.message.DescribeAcls;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.RequestBatches;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -66,7 +67,7 @@ public final class AclCopier {
     List<AclCreation> missing = new ArrayList<>(acls);
     missing.removeAll(new HashSet<>(read(target, topic -> true, "target")));
     missing.sort(Comparator.comparing(AclCreation::permissionType));
-    for (List<AclCreation> some : ClusterTopics.batches(missing, ACLS_PER_REQUEST)) {
+    for (List<AclCreation> some : RequestBatches.of(missing, ACLS_PER_REQUEST)) {
       var results =
           target
               .sendToAnyBroker(

@@ -16,6 +16,7 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.kafkaclient.TopicCalls;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -148,7 +149,7 @@ public final class ClusterLogs {
     Map<PartitionId, Long> fingerprints = new HashMap<>();
     for (List<PartitionId> led : byLeader(ends.keySet()).values()) {
       ClusterException unreachable = null;
-      for (List<PartitionId> some : ClusterTopics.batches(led, FETCHES_IN_FLIGHT)) {
+      for (List<PartitionId> some : RequestBatches.of(led, FETCHES_IN_FLIGHT)) {
         Map<PartitionId, CompletableFuture<Long>> pending = new HashMap<>();
         for (PartitionId id : some) {
           pending.put(

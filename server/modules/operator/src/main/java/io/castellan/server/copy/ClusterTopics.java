@@ -9,13 +9,12 @@ import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
-import java.util.Collection;
+import io.castellan.server.kafkaclient.RequestBatches;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * The chosen topics of a cluster at one moment.
@@ -58,7 +57,7 @@ public record ClusterTopics(
         found.check(name, topic.errorCode());
       }
     }
-    for (List<String> names : batches(found.topics.keySet(), TOPICS_PER_REQUEST)) {
+    for (List<String> names : RequestBatches.of(found.topics.keySet(), TOPICS_PER_REQUEST)) {
       for (var result :
           client
               .sendToAnyBroker(BulkConfigRequests.describe(BulkConfigRequests.TOPIC, names, null))
@@ -88,12 +87,5 @@ public record ClusterTopics(
               null,
               "describe the config of topic " + name + " in cluster " + clusterId));
     }
-  }
-
-  public static <T> List<List<T>> batches(Collection<T> all, int size) {
-    List<T> list = List.copyOf(all);
-    return IntStream.iterate(0, from -> from < list.size(), from -> from + size)
-        .mapToObj(from -> list.subList(from, Math.min(list.size(), from + size)))
-        .toList();
   }
 }

@@ -13,6 +13,7 @@ import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
 import io.castellan.server.kafkaclient.PartitionId;
+import io.castellan.server.kafkaclient.RequestBatches;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -270,7 +271,7 @@ public final class GroupOffsetCopier {
       Function<String, CompletableFuture<T>> call,
       BiConsumer<String, T> onResult,
       Consumer<String> onFailure) {
-    for (List<String> some : ClusterTopics.batches(groups, GROUPS_IN_FLIGHT)) {
+    for (List<String> some : RequestBatches.of(groups, GROUPS_IN_FLIGHT)) {
       List<CompletableFuture<T>> results = some.stream().map(call).toList();
       for (int i = 0; i < some.size(); i++) {
         try {

@@ -15,6 +15,7 @@ import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.RequestBatches;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -61,8 +62,13 @@ public final class TargetTopics {
 
   /** Returns whether a topic has been released since this object saw its mark. */
   public boolean isPromoted(String name) {
+    return marks.containsKey(name) && isOrdinary(name);
+  }
+
+  /** Returns whether the last {@link #check} found a topic without a mark. */
+  public boolean isOrdinary(String name) {
     TopicSpec topic = existing.get(name);
-    return marks.containsKey(name) && topic != null && topic.copyOf() == null;
+    return topic != null && topic.copyOf() == null;
   }
 
   /** Returns whether the last {@link #check} found a topic. */
@@ -159,7 +165,7 @@ public final class TargetTopics {
             .mapToInt(topic -> topic.numPartitions() + topic.configs().size())
             .max()
             .orElse(1);
-    ClusterTopics.batches(created, Math.max(1, RECORDS_PER_REQUEST / largest))
+    RequestBatches.of(created, Math.max(1, RECORDS_PER_REQUEST / largest))
         .forEach(some -> create(some, wanted));
     return refusals;
   }
@@ -167,6 +173,7 @@ public final class TargetTopics {
   /** Marks the empty topics, and lets go of one that a producer has reached first. */
   private void adopt(Map<String, TopicSpec> wanted) throws InterruptedException {
     Map<String, TopicSpec> empty = new TreeMap<>(existing);
+    empty.keySet().retainAll(wanted.keySet());
     empty
         .entrySet()
         .removeIf(each -> each.getValue().copyOf() != null || refusals.containsKey(each.getKey()));

@@ -8,6 +8,7 @@ import io.castellan.server.kafkaclient.BulkConfigRequests;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
 import io.castellan.server.kafkaclient.KafkaCall;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.lane.Clock;
 import java.util.Collection;
 import java.util.HashMap;
@@ -72,7 +73,7 @@ public final class TopicMarks {
   static Map<String, String> alter(
       ClusterClient client, Map<String, List<AlterableConfig>> changes) {
     Map<String, String> failures = new TreeMap<>();
-    for (var some : ClusterTopics.batches(changes.entrySet(), ClusterTopics.TOPICS_PER_REQUEST)) {
+    for (var some : RequestBatches.of(changes.entrySet(), ClusterTopics.TOPICS_PER_REQUEST)) {
       var resources =
           some.stream()
               .map(

@@ -21,6 +21,7 @@ record ReplicaRoutes(AmqpBroker broker) {
   void addTo(ManagementRoutes routes) {
     routes.add("GET queues/quorum/{vhost}/{name}/status", MEMBER, this::status);
     routes.add("POST rebalance/queues", ADMIN, this::startRebalance);
+    routes.add("GET stream-topics", ADMIN, this::streamTopics);
     routes.add("POST node/rebalance", ADMIN, this::rebalance);
     routes.add(
         "POST queues/quorum/{vhost}/{name}/replicas/add queues/quorum/replicas/on/{node}/grow",
@@ -30,6 +31,19 @@ record ReplicaRoutes(AmqpBroker broker) {
         "DELETE queues/quorum/{vhost}/{name}/replicas/delete queues/quorum/replicas/on/{node}/shrink",
         ADMIN,
         ReplicaRoutes::refuse);
+  }
+
+  /** Lists the topics that streams have created, which a restore must let them create again. */
+  private ManagementResponse streamTopics(ManagementRequest request) {
+    return Listing.of(
+        request,
+        broker
+            .definitions()
+            .all(TopicLink.class)
+            .filter(
+                link ->
+                    link.created() && link.topicId().equals(broker.cluster().topicId(link.topic())))
+            .map(link -> ManagementJson.object("name", link.topic())));
   }
 
   private static ManagementResponse refuse(ManagementRequest request) {

@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -58,6 +59,7 @@ final class BackupInspector implements CopyContext.Action {
   public boolean run(CopyContext context) throws IOException {
     CopyReport report = context.report();
     BackupStore backups = store.open(location, context);
+    Set<String> unused = new TreeSet<>(verifies ? backups.dataKeys() : List.of());
     Set<String> keys = new LinkedHashSet<>(backups.manifests());
     boolean hasBackup = false;
     for (String key : keys) {
@@ -74,12 +76,18 @@ final class BackupInspector implements CopyContext.Action {
         }
         if (verifies) {
           verify(backups, manifest);
+          manifest.blobs().forEach(blob -> unused.remove(blob.key()));
         }
       } catch (IOException e) {
         damage.add(String.valueOf(e.getMessage()));
       }
     }
     damage.forEach(report::line);
+    if (damage.isEmpty() && !unused.isEmpty()) {
+      report.line(
+          "No backup refers to these objects. Unless one was running during this check, they can be deleted:");
+      unused.forEach(key -> report.line("  " + key));
+    }
     if (!hasBackup) {
       throw new IOException(backups + " has no finished backup");
     }

@@ -61,11 +61,14 @@ record BackupManifest(
     }
   }
 
+  /** AMQP's definitions, and the topics that their streams have created. */
+  record AmqpPart(Blob definitions, List<String> streamTopics) {}
+
   /** Everything but topics. Each backup has all of it. */
   record Extras(
       Map<String, List<Commit>> groups,
       List<AclCreation> acls,
-      @Nullable Blob amqp,
+      @Nullable AmqpPart amqp,
       List<Blob> znodes) {
     static final Extras NONE = new Extras(Map.of(), List.of(), null, List.of());
   }
@@ -73,7 +76,7 @@ record BackupManifest(
   Stream<Blob> blobs() {
     return Stream.of(
             extents.stream().map(Extent::blob),
-            Stream.ofNullable(extras.amqp),
+            Stream.ofNullable(extras.amqp).map(AmqpPart::definitions),
             extras.znodes.stream())
         .flatMap(blobs -> blobs);
   }

@@ -26,6 +26,7 @@ final class BackupStore {
   static final int OBJECT_BYTES = 16 << 20;
 
   private static final int MAX_MANIFEST_BYTES = 256 << 20;
+  private static final Pattern DATA = Pattern.compile("data/\\d{9}/[0-9a-f-]{36}");
   private static final Pattern MANIFEST = Pattern.compile("manifests/\\d{9}-[0-9a-f]{8}\\.json");
 
   private final ObjectStore store;
@@ -42,6 +43,13 @@ final class BackupStore {
         .map(key -> key.substring(prefix.length()))
         .filter(MANIFEST.asMatchPredicate())
         .sorted(Comparator.reverseOrder())
+        .toList();
+  }
+
+  List<String> dataKeys() throws IOException {
+    return store.list(prefix + "data/").stream()
+        .map(key -> key.substring(prefix.length()))
+        .filter(DATA.asMatchPredicate())
         .toList();
   }
 

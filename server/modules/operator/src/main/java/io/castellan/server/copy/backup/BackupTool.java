@@ -230,10 +230,13 @@ public final class BackupTool implements CopyContext.Action {
     }
   }
 
-  private @Nullable Blob definitions(BackupWriter writer) {
+  private BackupManifest.@Nullable AmqpPart definitions(BackupWriter writer) {
     DefinitionsApi api = servers.amqp();
     try {
-      return api == null ? null : writer.add(Unpooled.wrappedBuffer(api.export()));
+      return api == null
+          ? null
+          : new BackupManifest.AmqpPart(
+              writer.add(Unpooled.wrappedBuffer(api.export())), api.streamTopics());
     } catch (IOException e) {
       problems.add(String.valueOf(e.getMessage()));
       return null;

@@ -13,11 +13,13 @@ import io.netty.buffer.ByteBuf;
 import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** Exports and imports AMQP's definitions through the management API. */
 final class DefinitionsApi {
+  private static final String DEFINITIONS = "definitions";
   private static final int TIMEOUT_MS = 300_000;
   private static final int MAX_BYTES = 64 << 20;
 
@@ -49,29 +51,37 @@ final class DefinitionsApi {
   }
 
   byte[] export() throws IOException {
-    String json = send("GET", null);
+    String json = send("GET", DEFINITIONS, null);
     if (!JsonMappers.readOrMissing(JsonMappers.STRICT, json).has("vhosts")) {
       throw new IOException(url + " did not answer with definitions. Is that the management port?");
     }
     return json.getBytes(UTF_8);
   }
 
-  void load(ByteBuf json) throws IOException {
-    send("POST", json.toString(UTF_8));
+  List<String> streamTopics() throws IOException {
+    return JsonMappers.DEFAULT
+        .readTree(send("GET", "stream-topics", null))
+        .findValuesAsText("name");
   }
 
-  private String send(String method, @Nullable String json) throws IOException {
+  void load(ByteBuf json) throws IOException {
+    send("POST", DEFINITIONS, json.toString(UTF_8));
+  }
+
+  private String send(String method, String path, @Nullable String json) throws IOException {
     try (var client = new BlockingHttpClient(tls, TIMEOUT_MS, MAX_BYTES)) {
       var response =
           client.send(
               method,
               url,
-              url.target().replaceFirst("(/api)?/?$", "/api/definitions"),
+              url.target().replaceFirst("(/api)?/?$", "/api/" + path),
               Map.of("Authorization", login, "Content-Type", "application/json"),
               json);
       if (response.status() == 401 || response.status() == 403) {
         throw new IOException(
             "the login was refused. Set an administrator's amqp.user and amqp.password in the file of --command-config");
+      } else if (response.status() == 404 && !path.equals(DEFINITIONS)) {
+        return "[]"; // From RabbitMQ, or from Castellan 0.3.
       } else if (response.body() == null) {
         throw new IOException("they are larger than 64 MiB");
       } else if (!response.isSuccess()) {

@@ -117,16 +117,28 @@ final class RestoreTool implements CopyContext.Action {
     ClusterClient client = servers.kafka(context);
     TargetTopics created = new TargetTopics(client, target, true, report);
     Collection<String> refusals = created.check(specs).values();
-    List<String> problems =
-        new ArrayList<>(refusals.isEmpty() ? created.apply(specs).values() : refusals);
-    if (!problems.isEmpty()) {
-      problems.forEach(report::line);
-      report.line("No record was restored. --as gives a topic another name.");
+    if (!refusals.isEmpty()) {
+      refusals.forEach(report::line);
+      report.line("Nothing was restored. --as gives a topic another name.");
       return false;
     }
     Copier copier = new Copier(reader, new ClusterSink(client, created::mark), policy, report);
-    copier.assign(TopicSpec.partitionsOf(specs));
-    copier.finish(patienceMs).forEach(cursor -> problems.add(cursor.toString()));
+    // A stream manages only a topic that it has created. Other topics must be whole before a queue
+    // starts to read them.
+    Map<String, TopicSpec> first = new TreeMap<>(specs);
+    if (amqp != null) {
+      requireNonNull(backup.extras().amqp()).streamTopics().forEach(first::remove);
+    }
+    List<String> problems = fill(first, created, copier);
+    if (problems.isEmpty() && amqp != null) {
+      amqp.load(backups.read(requireNonNull(backup.extras().amqp()).definitions()));
+      report.line("Restored AMQP's definitions.");
+      problems.addAll(
+          CopyContext.retry(patienceMs, () -> List.copyOf(created.check(specs).values())));
+      if (problems.isEmpty()) {
+        problems.addAll(fill(specs, created, copier));
+      }
+    }
     if (problems.isEmpty()) {
       GroupOffsetCopier offsets = new GroupOffsetCopier(client, report);
       problems.addAll(
@@ -149,6 +161,17 @@ final class RestoreTool implements CopyContext.Action {
           e.getMessage() + " (to retry without the topics, use --exclude '.*')", e);
     }
     return true;
+  }
+
+  /** Creates and copies topics that have been checked, and returns the problems. */
+  private List<String> fill(Map<String, TopicSpec> specs, TargetTopics created, Copier copier)
+      throws IOException, InterruptedException {
+    List<String> problems = new ArrayList<>(created.apply(specs).values());
+    if (problems.isEmpty()) {
+      copier.assign(TopicSpec.partitionsOf(specs));
+      copier.finish(servers.patienceMs()).forEach(cursor -> problems.add(cursor.toString()));
+    }
+    return problems;
   }
 
   private long untilMs() {
@@ -256,10 +279,7 @@ final class RestoreTool implements CopyContext.Action {
     return groups;
   }
 
-  /**
-   * After the topics, because a stream's definition would create its topic, and ACLs can lock this
-   * user out.
-   */
+  /** After the topics, because ACLs can lock this user out. */
   private void restoreExtras(
       BackupStore backups, BackupManifest.Extras extras, ClusterClient client, CopyContext context)
       throws IOException {
@@ -271,11 +291,7 @@ final class RestoreTool implements CopyContext.Action {
     } else if (isEverything && !extras.znodes().isEmpty()) {
       report.line("ZooKeeper's tree needs --zookeeper.");
     }
-    DefinitionsApi amqp = servers.amqp();
-    if (amqp != null) {
-      amqp.load(backups.read(requireNonNull(extras.amqp())));
-      report.line("Restored AMQP's definitions.");
-    } else if (isEverything && extras.amqp() != null) {
+    if (servers.amqp == null && isEverything && extras.amqp() != null) {
       report.line("AMQP's definitions need --amqp.");
     }
     try {

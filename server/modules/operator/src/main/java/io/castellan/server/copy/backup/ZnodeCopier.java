@@ -7,12 +7,12 @@ import static java.util.Objects.requireNonNull;
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.Settings;
 import io.castellan.server.config.ZooKeeperConnect;
-import io.castellan.server.copy.ClusterTopics;
 import io.castellan.server.copy.CopyContext;
 import io.castellan.server.copy.CopyReport;
 import io.castellan.server.copy.backup.BackupManifest.Blob;
 import io.castellan.server.json.JsonMappers;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.RequestBatches;
 import io.castellan.server.zkclient.BlockingZkCalls;
 import io.castellan.server.zkclient.ZkClient;
 import io.castellan.server.zkclient.ZkClientSaslLoginLoader;
@@ -144,7 +144,7 @@ final class ZnodeCopier {
                           root ->
                               path.startsWith(root)
                                   && KAFKA.matcher(path.substring(root.length())).matches()));
-      ClusterTopics.batches(next, ZNODES_IN_FLIGHT).forEach(pending::push);
+      RequestBatches.of(next, ZNODES_IN_FLIGHT).forEach(pending::push);
       if (size >= BLOB_BYTES || pending.isEmpty()) {
         blobs.add(
             writer.add(Unpooled.wrappedBuffer(JsonMappers.DEFAULT.writeValueAsBytes(unsaved))));
@@ -209,7 +209,7 @@ final class ZnodeCopier {
     Map<String, Long> counters = new HashMap<>();
     for (Blob blob : blobs) {
       for (List<Znode> some :
-          ClusterTopics.batches(
+          RequestBatches.of(
               List.of(BackupStore.parse(ByteBufUtil.getBytes(store.read(blob)), Znode[].class)),
               ZNODES_IN_FLIGHT)) {
         Map<String, Znode> missing = new LinkedHashMap<>();

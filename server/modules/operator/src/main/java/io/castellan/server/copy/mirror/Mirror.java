@@ -59,6 +59,11 @@ final class Mirror {
   private final Map<String, TopicSpec> followed = new TreeMap<>();
   private final Set<String> promoted = new HashSet<>();
 
+  /**
+   * Whether a topic is refused that cannot be one which was promoted before this process started.
+   */
+  private boolean awaitsTopics;
+
   Mirror(MirrorTool options, CopyContext context) throws IOException {
     this.options = options;
     report = context.report();
@@ -112,7 +117,7 @@ final class Mirror {
     }
     long intervalMs = Math.round(1000 * options.intervalSeconds);
     long updateAtMs = Clock.SYSTEM.monotonicMs() + intervalMs;
-    while (!followed.isEmpty() || promoted.isEmpty() || metrics.refusedTopics > 0) {
+    while (!followed.isEmpty() || promoted.isEmpty() || awaitsTopics) {
       copier.step();
       long startMs = Clock.SYSTEM.monotonicMs();
       if (startMs >= updateAtMs) {
@@ -122,7 +127,7 @@ final class Mirror {
             endMs + Math.max(intervalMs, Math.min(MAX_REST_MS, REST_FACTOR * (endMs - startMs)));
       }
     }
-    report.line("All topics have been promoted.");
+    report.line("All mirrored topics have been promoted.");
     return true;
   }
 
@@ -191,6 +196,7 @@ final class Mirror {
     refusals.putAll(found.failures());
     refusals.values().forEach(report::notice);
     metrics.refusedTopics = refusals.size();
+    awaitsTopics = !refusals.keySet().stream().allMatch(targetTopics::isOrdinary);
     if (!followed.keySet().equals(wanted.keySet())) {
       report.line("Following " + count(wanted.size(), "topic") + ".");
     }

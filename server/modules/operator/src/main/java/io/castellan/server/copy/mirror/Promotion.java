@@ -75,13 +75,13 @@ final class Promotion {
     @Option(
         names = "--wait",
         paramLabel = "SECONDS",
-        description = "How long the mirror may take to catch up (default: 10, or 0 with --force)")
+        description = "How long the mirror may take to catch up (default: 15, or 0 with --force)")
     @Nullable Integer waitSeconds;
 
     @Override
     public boolean run(CopyContext context) throws IOException, InterruptedException {
       return new Promotion(clusters, topics, context)
-          .promote(force, 1000L * Objects.requireNonNullElse(waitSeconds, force ? 0 : 10));
+          .promote(force, 1000L * Objects.requireNonNullElse(waitSeconds, force ? 0 : 15));
     }
   }
 
@@ -212,6 +212,7 @@ final class Promotion {
                   groups.put(
                       group,
                       commits.stream().filter(commit -> !diverged.contains(commit.id())).toList()));
+      problems.addAll(GroupCheck.run(source, target, groups, ends));
     } catch (ClusterException e) {
       problems.add("Cannot compare with the source. " + e.getMessage());
       ends.forEach(

@@ -204,6 +204,9 @@ final class SchemasTopic implements AutoCloseable {
           throw new RegistryException(
               RegistryException.STORE_FAILED,
               "The write needs ClusterAction. Add the brokers' own user to super.users");
+      case POLICY_VIOLATION ->
+          throw new RegistryException(
+              RegistryException.STORE_FAILED, String.valueOf(response.errorMessage()));
       case OFFSET_OUT_OF_RANGE -> throw new IOException("other writes to it came first");
       default -> check(response.errorCode());
     }
