@@ -1,10 +1,12 @@
 package io.castellan.compat.libraries;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.client.RecordPrintingConsumer;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -13,7 +15,11 @@ import io.castellan.compat.harness.TempServerDirectories;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
@@ -107,6 +113,54 @@ class NonJavaKafkaClientsTest {
         "kafkajs",
         List.of("node", ExternalProgramRunner.script("kafkajs.js"), library),
         codecs.toArray(new String[0]));
+  }
+
+  @Test
+  void kafkaJsAndKcatReadACopyOfTransactions() throws Exception {
+    String library = ExternalProgramRunner.nodeLibrary("kafkajs");
+    ExternalProgramRunner.assumeInstalled(
+        !library.isEmpty()
+            && ExternalProgramRunner.firstThatRuns("kcat", "/usr/bin/kcat", "-V").isPresent(),
+        "kafkajs (npm -g) or kcat is not installed");
+    try (var producer =
+        new KafkaProducer<>(
+            Map.<String, Object>of(
+                "bootstrap.servers", servers.bootstrap(), "transactional.id", "copied"),
+            new StringSerializer(),
+            new StringSerializer())) {
+      producer.initTransactions();
+      for (int i = 0; i < 4; i++) {
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>("copied", "value")).get();
+        if (i % 2 == 0) {
+          producer.commitTransaction();
+        } else {
+          producer.abortTransaction();
+        }
+      }
+    }
+    String store = WORKSPACE.directory("backups") + " --bootstrap-server " + servers.bootstrap();
+    for (String command : List.of("backup --topic copied --to ", "restore --as copy --from ")) {
+      CliToolResult result = CastellanProcessLauncher.tool((command + store).split(" "));
+      assertEquals(0, result.exitCode(), result::toString);
+    }
+    String output =
+        ExternalProgramRunner.run(
+                List.of(
+                    "node",
+                    ExternalProgramRunner.script("kafkajs_offsets.js"),
+                    library,
+                    servers.bootstrap(),
+                    "copy",
+                    "2"))
+            .output();
+    assertTrue(output.contains("offsets 0 4"), output);
+    assertEquals(
+        "0 4",
+        ExternalProgramRunner.run(
+                List.of("kcat", "-Ceq", "-b", servers.bootstrap(), "-t", "copy", "-f", "%o "))
+            .output()
+            .strip());
   }
 
   /**
