@@ -123,6 +123,11 @@ public record ZooCfg(
     return of(entries, dynamicConfig, Map.of(), myId, file, "", ConfigFileDiagnostics.NONE);
   }
 
+  /** Returns whether servers without a {@code server.N} line here may connect as observers. */
+  public boolean admitsUnlistedObservers() {
+    return settings.getBoolean("zookeeper.castellan.unlisted.observers.enable");
+  }
+
   private static ZooCfg of(
       Map<String, String> entries,
       ZkDynamicConfigFile.Contents dynamicConfig,

@@ -462,6 +462,7 @@ class ZooCfgTest {
         c.nodeKinds(),
         c.writes(),
         c.roles(),
+        c.admitsUnlistedObservers(),
         c.fourLetterWords(),
         ZkThreadCounts.eventLoops(c.settings()));
   }

@@ -19,9 +19,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -42,6 +44,7 @@ public final class TestEnsemble implements AutoCloseable {
   private final Map<Long, Integer> clientPorts = new TreeMap<>();
   private final Map<String, String> zooCfg = new HashMap<>();
   private final Map<String, String> properties = new HashMap<>();
+  private final Set<Long> unlisted = new HashSet<>();
   private boolean deadAddresses;
   private final Map<Long, Integer> proxyPorts = new HashMap<>();
   private final Map<Long, NettyTransport> transports = new TreeMap<>();
@@ -131,6 +134,12 @@ public final class TestEnsemble implements AutoCloseable {
     return with("multiAddress.enabled", "true");
   }
 
+  /** Leaves a server's line out of the other servers' configs. */
+  TestEnsemble withUnlisted(long id) {
+    unlisted.add(id);
+    return this;
+  }
+
   /** Makes learners connect to the given port instead of the server's quorum port. */
   TestEnsemble withQuorumProxy(long id, int port) {
     proxyPorts.put(id, port);
@@ -151,6 +160,9 @@ public final class TestEnsemble implements AutoCloseable {
 
   void start(long id, StateBudget budget) throws IOException {
     Map<String, String> config = new HashMap<>(zooCfg);
+    unlisted.stream()
+        .filter(other -> other != id)
+        .forEach(other -> config.remove("server." + other));
     if (deadAddresses) {
       config.replaceAll(
           (key, value) ->

@@ -29,6 +29,7 @@ final class QuorumConfigManager {
   private final ZkWritePipeline pipeline;
   private final QuorumConfigTracker quorumConfig;
   private final long serverId;
+  private final boolean admitsUnlistedObservers;
   private final @Nullable ZkDynamicConfigFileWriter files;
   private final QuorumElectionAddresses electionAddresses;
   private Consumer<ServerLine> onLocalServerLine = line -> {};
@@ -38,6 +39,7 @@ final class QuorumConfigManager {
     this.pipeline = pipeline;
     this.quorumConfig = config.quorumConfig();
     this.serverId = config.serverId();
+    this.admitsUnlistedObservers = config.admitsUnlistedObservers();
     this.files = config.files();
     this.electionAddresses = config.electionAddresses();
     electionAddresses.update(quorumConfig.active(), quorumConfig.lastSeen());
@@ -97,9 +99,10 @@ final class QuorumConfigManager {
 
   /**
    * Returns the reason to reject a learner, or null. With reconfig enabled, unknown servers are
-   * accepted because they may be about to join.
+   * accepted because they may be about to join. Admission gives no vote: quorums count only the
+   * voters of the config.
    */
-  @Nullable String rejectionReason(long id) {
+  @Nullable String rejectionReason(long id, boolean observer) {
     if (id == serverId) {
       return Audience.pick(
           "the learner's myid duplicates this server's ID "
@@ -107,7 +110,9 @@ final class QuorumConfigManager {
               + "; give each server a unique myid",
           "a node runs on a copy of this one's data directory. Stop the copy");
     }
-    return quorumConfig.isReconfigEnabled() || quorumConfig.active().find(id) != null
+    boolean mayBeUnlisted =
+        quorumConfig.isReconfigEnabled() || (observer && admitsUnlistedObservers);
+    return mayBeUnlisted || quorumConfig.active().find(id) != null
         ? null
         : "server " + id + " is not in the ensemble config";
   }

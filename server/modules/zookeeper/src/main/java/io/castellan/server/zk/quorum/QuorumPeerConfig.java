@@ -22,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param roles the options of elections, learners and read-only mode
  * @param leaderConfig the configuration of the leader role
  * @param electionAddresses the election addresses of all servers
+ * @param admitsUnlistedObservers whether observers that are not in the config may connect
  * @param onAllInterfaces whether to bind the wildcard address ({@code quorumListenOnAllIPs})
  * @param addressTimeoutMs the connect timeout for each of a server's addresses if it has several
  * @param maxLearnerPacketBytes the size limit for packets from a learner, which carry at most one
@@ -34,6 +35,7 @@ public record QuorumPeerConfig(
     ZooRoles roles,
     ZabLeaderConfig leaderConfig,
     QuorumElectionAddresses electionAddresses,
+    boolean admitsUnlistedObservers,
     boolean onAllInterfaces,
     int addressTimeoutMs,
     int maxLearnerPacketBytes) {
@@ -77,7 +79,8 @@ public record QuorumPeerConfig(
             ensemble.own(),
             ensemble.connectTimeoutMs(),
             ensemble.severalAddresses() ? ensemble.addressTimeoutMs() : 0,
-            reconfigEnabled),
+            reconfigEnabled || config.admitsUnlistedObservers()),
+        config.admitsUnlistedObservers(),
         ensemble.listenOnAllInterfaces(),
         ensemble.addressTimeoutMs(),
         learnerPacketBytes(config.limits().maxRequestBytes()));

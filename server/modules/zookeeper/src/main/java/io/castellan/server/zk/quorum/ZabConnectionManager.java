@@ -377,7 +377,7 @@ final class ZabConnectionManager implements ZabConnection.Listener, AutoCloseabl
       connection.close();
       return false;
     }
-    String rejection = quorumConfig.rejectionReason(serverId);
+    String rejection = quorumConfig.rejectionReason(serverId, learnerInfo.observer());
     if (rejection != null) {
       log.warn("Rejected a learner connection: {} peer={}", rejection, connection.peer());
       connection.close();

@@ -43,7 +43,7 @@ public final class QuorumElectionAddresses {
    * @param addressTimeoutMs the connect timeout per address for a server that has several
    *     addresses; 0 if multi-address is disabled
    * @param acceptsUnknownServers whether servers that are not in the config may connect, to
-   *     discover the leader before they join
+   *     discover the leader before they join or observe
    */
   public QuorumElectionAddresses(
       ServerLine localServer,
