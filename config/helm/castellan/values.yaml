@@ -1,6 +1,6 @@
 # 1, 3 or 5: how many pods vote in the ZooKeeper ensemble or the KRaft quorum. It cannot be changed after the installation.
 replicaCount: 3
-# With kraft.enabled, the number of pods, voters included. The default is replicaCount. Before you lower it, run "castellan drain".
+# The number of pods, voters included. Each is a broker. The default is replicaCount. Before you lower it, run "castellan drain".
 brokerCount: null
 
 # Spreads the pods over the zones, and makes a pod's zone its broker.rack. Pods need the label topology.kubernetes.io/zone, which

@@ -31,16 +31,23 @@ check_quorum_size() {
     size=1
   fi
   [ "$size" = "$QUORUM_SIZE" ] ||
-    fail "replicaCount is $QUORUM_SIZE, but the volumes of $POD_NAME were created with $size. Set replicaCount=$size, and in KRaft mode use brokerCount to add brokers"
+    fail "replicaCount is $QUORUM_SIZE, but the volumes of $POD_NAME were created with $size. Set replicaCount=$size, and use brokerCount to add brokers"
   [ -s $volume/quorum-size ] || { echo "$size" >$volume/quorum-size && sync $volume/quorum-size $volume; }
 }
 
 configure_non_voter() {
+  local first_voter
   # check_drained would not know of a pod that "kubectl scale" has added.
   [ "${POD_NAME##*-}" -lt "$(<$CHART/broker-count)" ] ||
     fail "pod $POD_NAME is not one of the release's $(<$CHART/broker-count) brokers. Scale the StatefulSet back, and raise brokerCount"
-  KAFKA_PROCESS_ROLES=broker
-  KAFKA_LISTENERS=${KAFKA_LISTENERS%,CONTROLLER:*}
+  if [ -n "${KAFKA_PROCESS_ROLES:-}" ]; then
+    KAFKA_PROCESS_ROLES=broker
+    KAFKA_LISTENERS=${KAFKA_LISTENERS%,CONTROLLER:*}
+  else
+    # With a server in every pod, the Service may send ZooKeeper's clients to any pod, and a secured release opens no client port.
+    first_voter=${ZOO_SERVERS%%,*}
+    ZOO_SERVERS+=",$POD_NAME.${first_voter#*.}:2888:3888:observer::$((${POD_NAME##*-} + 1))"
+  fi
   if [ -n "${EXTERNAL_ADDRESSES:-}" ]; then
     EXTERNAL_ADDRESSES=$(<$CHART/external-addresses)
     EXTERNAL_ADDRESSES=${EXTERNAL_ADDRESSES//"\$(NODE_IP)"/$NODE_IP}

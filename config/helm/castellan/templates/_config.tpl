@@ -79,12 +79,13 @@ share.coordinator.state.topic.min.isr: {{ $minIsr }}
 {{/* The zoo.cfg keys that follow from the chart's values, as YAML. "zookeeper.config" cannot set them. */}}
 {{- define "castellan.managedZooKeeperConfig" -}}
 {{- $port := include "castellan.zookeeperPort" . -}}
-{{- $ensemble := gt (int .Values.replicaCount) 1 -}}
 clientPort: 2181
-{{- if $ensemble }}
+# The pods beyond the voters are observers that only list themselves, so adding one restarts no other. reconfigEnabled would admit them
+# too, but it raises the config's version, and a rollback to a chart without it would then lose the quorum.
+castellan.unlisted.observers.enable: true
+standaloneEnabled: false
 # A new pod's DNS name may still resolve to the address of its predecessor, which it cannot bind.
 quorumListenOnAllIPs: true
-{{- end }}
 {{- if include "castellan.secured" . }}
 # Whoever can write to ZooKeeper, or join its ensemble, controls Kafka's users and ACLs.
 admin.enableServer: false
@@ -103,7 +104,6 @@ ssl.trustStore.type: PEM
 ssl.clientAuth: none
 client.certReload: true
 {{- end }}
-{{- if $ensemble }}
 quorum.auth.enableSasl: true
 quorum.auth.serverRequireSasl: true
 quorum.auth.learnerRequireSasl: true
@@ -115,7 +115,6 @@ ssl.quorum.trustStore.location: /etc/castellan/tls/ca.crt
 ssl.quorum.trustStore.type: PEM
 # SASL authenticates the members. A certificate would not: one CA often signs for the whole Kubernetes cluster.
 ssl.quorum.clientAuth: none
-{{- end }}
 {{- end }}
 {{- end }}
 {{- end -}}
@@ -189,7 +188,6 @@ rabbitmq.conf: |
   value: /var/lib/zookeeper/data
 - name: ZOO_DATA_LOG_DIR
   value: /var/lib/zookeeper/log
-{{- if gt (int .Values.replicaCount) 1 }}
 {{- $servers := list }}
 {{- range $ordinal := until (int .Values.replicaCount) }}
 {{- $servers = append $servers (printf "%s-%d.%s" (include "castellan.fullname" $) $ordinal (include "castellan.podDomain" $)) }}
@@ -198,7 +196,6 @@ rabbitmq.conf: |
   value: $(POD_NAME)
 - name: ZOO_SERVERS
   value: {{ join "," $servers | quote }}
-{{- end }}
 {{- $zooKeeper := include "castellan.defaultZooKeeperConfig" . | fromYaml }}
 {{- range $key, $value := .Values.zookeeper.config }}
 {{- $_ := set $zooKeeper $key $value }}

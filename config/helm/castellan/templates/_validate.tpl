@@ -7,9 +7,6 @@
 {{- if lt $brokers $replicas -}}
 {{- fail (printf "brokerCount is %d, but it includes the %d voters of replicaCount, which cannot be removed. Raise brokerCount" $brokers $replicas) -}}
 {{- end -}}
-{{- if and (gt $brokers $replicas) (not (include "castellan.kraft" .)) -}}
-{{- fail "brokerCount exceeds replicaCount, which needs a release that was installed with kraft.enabled=true" -}}
-{{- end -}}
 {{- if and .Values.tls.enabled (not .Values.tls.existingSecret) -}}
 {{- fail "tls.enabled is true, but tls.existingSecret is empty. Name a Secret with tls.crt, tls.key and ca.crt" -}}
 {{- end -}}
@@ -93,10 +90,14 @@
 {{- if and (not $claim) (lookup "v1" "PersistentVolumeClaim" .Release.Namespace $other) -}}
 {{- fail (printf "kraft.enabled has changed, but the cluster's metadata is in the volume %s. Restore the value, or install under another name" $other) -}}
 {{- end -}}
+{{- /* The new pods would wait for the voters to admit them, and the rolling update of the voters for the new pods. */ -}}
+{{- if and $installed (gt $brokers $replicas) (not (include "castellan.kraft" .)) (not (contains "QUORUM_SIZE" (toJson $installed.spec))) -}}
+{{- fail "The installed pods are from a chart without brokerCount, and admit no further ones. Upgrade without brokerCount, wait for the rollout, and then set it" -}}
+{{- end -}}
 {{- range $labels := list (dig "spec" "selector" "matchLabels" dict $installed) (dig "metadata" "labels" dict $claim) -}}
 {{- $size := get $labels "castellan.io/ensemble-size" -}}
 {{- if and $size (ne $size (toString $replicas)) -}}
-{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose the cluster's metadata. Set replicaCount=%s, and in KRaft mode use brokerCount to add or remove brokers" $replicas $name $size $size) -}}
+{{- fail (printf "replicaCount is %d, but %s or its volumes were created with %s. Changing it can lose the cluster's metadata. Set replicaCount=%s, and use brokerCount to add or remove brokers" $replicas $name $size $size) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -103,7 +103,7 @@ spec:
             {{- end }}
             {{- if include "castellan.kraft" . }}
             - {name: controller, containerPort: 9095}
-            {{- else if gt (int .Values.replicaCount) 1 }}
+            {{- else }}
             - {name: quorum, containerPort: 2888}
             - {name: election, containerPort: 3888}
             {{- end }}

@@ -220,14 +220,15 @@ class HelmChartPodsTest {
     assertTrue(pod.log().contains("is not the unencrypted PEM key of tls.crt"), pod.log());
   }
 
-  @Test
-  void growsToFiveBrokersAndShrinksOnlyAfterADrain() throws Exception {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void growsToFiveBrokersAndShrinksOnlyAfterADrain(boolean kraft) throws Exception {
     createCertificate();
     writeSecret("users", "admin", PASSWORD);
     writeSecret("nodes", "password", "secret");
     String values =
         """
-        kraft: {enabled: true}
+        kraft: {enabled: %s}
         clusterSecret: nodes
         tls: {enabled: true, existingSecret: certificate}
         sasl: {enabled: true, existingSecret: users}
@@ -237,7 +238,8 @@ class HelmChartPodsTest {
         external: {enabled: true}
         zones: {enabled: true}
         config: {num.partitions: 10}
-        """;
+        """
+            .formatted(kraft);
     RenderedHelmChart three = RenderedHelmChart.of(values);
     SimulatedStatefulSet set = install(values);
     set.startAll(0, 2);
@@ -274,32 +276,51 @@ class HelmChartPodsTest {
 
   @ParameterizedTest
   @CsvSource({"false, 1", "false, 3", "true, 1"})
-  void releasedChartUpgradesInPlaceAndRollsBack(boolean kraft, int voters) throws Exception {
+  void releasedChartUpgradesGrowsAndRollsBack(boolean kraft, int voters) throws Exception {
     String values = "kraft: {enabled: %s}\nreplicaCount: %d\n".formatted(kraft, voters);
     RenderedHelmChart released = released(values);
     SimulatedStatefulSet set = new SimulatedStatefulSet(released, network, directory);
+    set.useServer(ReleasedCastellanBuild.THIRD);
     set.startAll(0, voters - 1);
     Kcat client = Kcat.of(network, "castellan-0:9092");
     client.produce("a");
 
     RenderedHelmChart current = RenderedHelmChart.of(values);
     upgrade(set, current);
+    set.useCurrentServer();
     roll(set, voters);
-    if (kraft) {
-      upgrade(set, RenderedHelmChart.of(values + "brokerCount: " + (voters + 1)));
-      set.startAll(voters, voters);
-      roll(set, voters + 1);
-      set.awaitReady(voters);
-      Kcat.of(network, "castellan-" + voters + ":9092").produce("b");
+    upgrade(set, RenderedHelmChart.of(values + "brokerCount: " + (voters + 1)));
+    set.startAll(voters, voters);
+    roll(set, voters + 1);
+    set.awaitReady(voters);
+    Kcat.of(network, "castellan-" + voters + ":9092").produce("b");
 
-      upgrade(set, current);
-      set.stop(voters);
-    } else {
-      client.produce("b");
-    }
+    upgrade(set, current);
+    set.stop(voters);
     set.apply(released);
+    set.useServer(ReleasedCastellanBuild.THIRD);
     roll(set, voters);
-    assertEquals(List.of("a", "b"), client.consume());
+    client.produce("c");
+    assertEquals(List.of("a", "b", "c"), client.consume());
+
+    upgrade(set, current);
+    set.useCurrentServer();
+    roll(set, voters);
+    assertEquals(List.of("a", "b", "c"), client.consume());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void fiveVotersSurviveTheLossOfTwo(boolean kraft) throws Exception {
+    SimulatedStatefulSet set = install("{replicaCount: 5, kraft: {enabled: %s}}".formatted(kraft));
+    set.startAll(0, 4);
+
+    set.stop(0);
+    set.stop(1);
+
+    Kcat client = Kcat.of(network, "castellan-4:9092");
+    client.produce("a");
+    assertEquals(List.of("a"), client.consume());
   }
 
   @ParameterizedTest
@@ -316,9 +337,6 @@ class HelmChartPodsTest {
     set.apply(RenderedHelmChart.of(mode + "replicaCount: 3"));
     assertRefuses(set.start(0), "Set replicaCount=1");
 
-    if (!kraft) {
-      return;
-    }
     upgrade(set, RenderedHelmChart.of(mode + "replicaCount: 1\nbrokerCount: 3"));
     set.start(1);
     set.start(2);

@@ -47,8 +47,7 @@ class HelmChartTest {
         "{}",
         "replicaCount: 1",
         SECURED + AMQP + "external: {enabled: true}",
-        "{replicaCount: 5, zones: {enabled: true}}",
-        KRAFT + "brokerCount: 12",
+        "{replicaCount: 5, brokerCount: 12, zones: {enabled: true}}",
         SECURED + KRAFT
       })
   void passesStrictLint(String values) {
@@ -65,7 +64,7 @@ class HelmChartTest {
           """
           replicaCount: 2                                     | replicaCount
           brokerCount: 0                                      | brokerCount
-          brokerCount: 4                                      | kraft.enabled=true
+          zookeeper: {config: {reconfigEnabled: true}}        | which the chart manages
           brokerCount: 2                                      | includes the 3 voters
           {zones: {enabled: true}, config: {broker.rack: a}}  | which the chart manages
           replicas: 3                                         | replicas
@@ -207,9 +206,9 @@ class HelmChartTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"", "replicaCount: 1\n", SECURED + AMQP})
+  @ValueSource(strings = {"", "replicaCount: 1\n", SECURED + AMQP, SECURED + KRAFT})
   void addingBrokersRestartsNoPod(String base) {
-    String values = KRAFT + base + "external: {enabled: true}\nzones: {enabled: true}\n";
+    String values = base + "external: {enabled: true}\nzones: {enabled: true}\n";
     RenderedHelmChart grown = RenderedHelmChart.of(values + "brokerCount: 12");
 
     assertEquals("12", grown.statefulSetSpec().get("replicas").text());
@@ -241,14 +240,13 @@ class HelmChartTest {
   @Test
   void anotherQuorumSizeChangesTheImmutableSelector() {
     assertNotEquals(
-        RenderedHelmChart.of(KRAFT + "brokerCount: 5").statefulSetSpec().get("selector"),
-        RenderedHelmChart.of(KRAFT + "replicaCount: 5").statefulSetSpec().get("selector"));
+        RenderedHelmChart.of("brokerCount: 5").statefulSetSpec().get("selector"),
+        RenderedHelmChart.of("replicaCount: 5").statefulSetSpec().get("selector"));
   }
 
   @Test
   void zonesAreRacksAndSpreadTheVoters() {
-    RenderedHelmChart chart =
-        RenderedHelmChart.of(KRAFT + "zones: {enabled: true}\nbrokerCount: 6");
+    RenderedHelmChart chart = RenderedHelmChart.of("{zones: {enabled: true}, brokerCount: 6}");
     YamlNode voters = chart.podSpec().get("topologySpreadConstraints").items().get(0);
 
     assertEquals("zone-2", chart.environment("castellan-5", "192.0.2.1").get("KAFKA_BROKER_RACK"));

@@ -1,6 +1,8 @@
 package io.castellan.compat.deployment;
 
+import io.castellan.compat.harness.ReleasedCastellanBuild;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Base64;
@@ -8,7 +10,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.jar.JarFile;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates Kubernetes (the kubelet, DNS and kube-proxy) for the Helm chart's StatefulSet. It runs
@@ -17,11 +21,13 @@ import java.util.stream.IntStream;
  */
 final class SimulatedStatefulSet {
   static final String POD_DOMAIN = "castellan-headless.streams.svc.cluster.local";
+  private static final String SERVER_JAR = "/opt/castellan/lib/castellan-server.jar";
 
   private final SimulatedContainerNetwork network;
   private final Path directory;
   private final Map<Integer, LinuxNamespaceContainer> pods = new HashMap<>();
   private RenderedHelmChart chart;
+  private @Nullable Path serverJar;
 
   /**
    * Creates a simulated StatefulSet. Each pre-existing Kubernetes Secret that the Helm chart refers
@@ -57,6 +63,27 @@ final class SimulatedStatefulSet {
   }
 
   /**
+   * Makes the pods that start from now on run a released server, with the scripts and libraries of
+   * the current image.
+   */
+  void useServer(ReleasedCastellanBuild release) throws IOException {
+    Path manifest = directory.resolve("MANIFEST.MF");
+    try (JarFile current = new JarFile(MountedCastellanDockerImage.get().root() + SERVER_JAR);
+        OutputStream out = Files.newOutputStream(manifest)) {
+      current.getManifest().write(out);
+    }
+    Path jar = directory.resolve(release.commit() + ".jar");
+    ExternalCommand.of(Path.of(System.getProperty("java.home"), "bin", "jar").toString())
+        .with("cfm0", jar.toString(), manifest.toString(), "-C", release.classes().toString(), ".")
+        .output();
+    serverJar = jar;
+  }
+
+  void useCurrentServer() {
+    serverJar = null;
+  }
+
+  /**
    * Starts the pod with the given ordinal. As in a StatefulSet, a restarted pod gets a new IP
    * address but keeps its persistent volumes.
    */
@@ -66,6 +93,9 @@ final class SimulatedStatefulSet {
         new DockerRunOptions(MountedCastellanDockerImage.get(), directory, name);
     spec.names.add(name + "." + POD_DOMAIN);
     spec.environment.putAll(chart.environment(name, SimulatedContainerNetwork.HOST_ADDRESS));
+    if (serverJar != null) {
+      spec.mount(serverJar, SERVER_JAR, true);
+    }
     LinuxNamespaceContainer pod = run(chart.podSpec(), spec);
     pods.put(ordinal, pod);
     publishNodePorts(name);
