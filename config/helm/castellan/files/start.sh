@@ -160,7 +160,7 @@ check_drained() {
   mapfile -t removed < <(seq "$1" $(($(<$CHART/broker-count) - 1)))
   [ ${#removed[@]} -gt 0 ] || return 0 # An upgrade must be able to repair a cluster that is down.
   print_client_config >$CLIENT_CONFIG
-  castellan drain "${removed[@]}" --check --bootstrap-server "$2" --command-config $CLIENT_CONFIG ||
+  castellan drain "${removed[@]}" --check --if-exists --bootstrap-server "$2" --command-config $CLIENT_CONFIG ||
     fail "brokerCount=$1 would remove brokers that may have replicas. Run \"castellan drain ${removed[*]} --execute\" first, or set brokerCount=$(<$CHART/broker-count)"
 }
 
