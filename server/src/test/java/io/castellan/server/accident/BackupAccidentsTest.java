@@ -139,6 +139,7 @@ class BackupAccidentsTest {
     cluster.write("short", "a", "b", "c");
     cluster.deleteRecords("short", 2);
     backup("--topic short").expect(1, "deleted offsets 0 to 1");
+    restore("--as partial").expect(1, "all the same, add --backup 2");
     backup("--topic short --skip-gaps").expect(0);
     cluster.deleteRecords("short", 3);
     backup("--topic short").expect(0);
@@ -147,6 +148,22 @@ class BackupAccidentsTest {
     eventually(() -> cluster.write("after-purge", "d"));
     assertEquals(
         List.of("2c", "3d"), List.of(cluster.read("before-purge"), cluster.read("after-purge")));
+  }
+
+  @Test
+  void transactionThatHoldsBackAWholeBackupIsReported() throws Exception {
+    cluster.create("held", "a");
+    try (var producer = cluster.producer(Map.of("transactional.id", "held"))) {
+      producer.initTransactions();
+      producer.beginTransaction();
+      producer.send(new ProducerRecord<>("held", "b")).get();
+      backup("--topic held").expect(0);
+      backup("--topic held --wait 1").expect(1, "An open transaction holds back offsets 1 to 1");
+      producer.commitTransaction();
+    }
+    backup("--topic held").expect(0);
+    restore("--as released").expect(0);
+    assertEquals("0a 1b", cluster.read("released"));
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.castellan.server.accident;
 import static io.castellan.server.accident.BalanceSite.eventually;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -237,6 +238,19 @@ class MirrorAccidentsTest {
       source.write("twice", "v" + i);
     }
     target.expect("twice", source.read("twice"));
+  }
+
+  @Test
+  void idleCopyThatIsLostIsMadeAgain() throws Exception {
+    source.create("idle", "a");
+    mirror("idle");
+    target.expect("idle", "0a");
+    var lost = target.brokers.get(0).broker().logCluster().topicId("idle");
+    target.admin.deleteTopics(List.of("idle")).all().get();
+    for (Machine broker : target.brokers) {
+      eventually(() -> assertNotEquals(lost, broker.broker().logCluster().topicId("idle")));
+    }
+    target.expect("idle", "0a");
   }
 
   @Test

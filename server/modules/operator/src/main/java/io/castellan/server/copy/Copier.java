@@ -94,7 +94,16 @@ public final class Copier {
         .collect(Collectors.toMap(cursor -> cursor.id, CopyCursor::copied));
   }
 
-  public void setSourceEnd(PartitionId id, long offset) {
+  /** Notices that a copy has lost records, which no write would show while its source is idle. */
+  public void onSinkEnd(PartitionId id, long offset) {
+    CopyCursor cursor = requireNonNull(cursors.get(id));
+    if (offset < cursor.copied) {
+      cursor.copied = offset;
+      fail(id, ClusterException.unavailable("The copy has lost records."));
+    }
+  }
+
+  public void onSourceEnd(PartitionId id, long offset) {
     requireNonNull(cursors.get(id)).sourceEnd = offset;
   }
 
@@ -207,6 +216,18 @@ public final class Copier {
           new ClusterException(ErrorCode.OFFSET_OUT_OF_RANGE, "Cannot continue: " + cause));
       return;
     }
+    boolean setsLimit = !policy.follows && cursor.limit == Long.MAX_VALUE;
+    if (setsLimit
+        && log.stable() < log.end()
+        && log.stable() <= Math.max(log.start(), tail.end())) {
+      // Otherwise a hanging transaction would make one backup after another succeed with nothing.
+      fail(
+          cursor.id,
+          ClusterException.unavailable(
+              "An open transaction holds back offsets %d to %d. See kafka-transactions.sh find-hanging."
+                  .formatted(log.stable(), log.end() - 1)));
+      return;
+    }
     if (gap != null) {
       report.notice("Skipping a gap in " + cursor.id + ": " + gap + ".");
       gaps.put(cursor.id, ChunkBuilder.gap(tail.end(), log.start()));
@@ -214,13 +235,8 @@ public final class Copier {
       // There is no record to carry the start offset to the copy's replicas.
       gaps.put(cursor.id, ChunkBuilder.gap(log.start() - 1, log.start()));
     }
-    if (!policy.follows && cursor.limit == Long.MAX_VALUE) {
+    if (setsLimit) {
       cursor.limit = Math.max(log.start(), log.stable());
-      if (log.stable() < log.end() && log.stable() <= tail.end()) {
-        report.notice(
-            "%s ends at offset %d, but an open transaction holds it at %d."
-                .formatted(cursor.id, log.end(), log.stable()));
-      }
     }
     cursor.sourceStart = log.start();
     cursor.sourceEnd = Math.min(cursor.limit, log.end());

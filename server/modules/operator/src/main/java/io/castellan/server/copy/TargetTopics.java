@@ -71,11 +71,6 @@ public final class TargetTopics {
     return topic != null && topic.copyOf() == null;
   }
 
-  /** Returns whether the last {@link #check} found a topic. */
-  public boolean existed(String name) {
-    return existing.containsKey(name);
-  }
-
   /**
    * Looks at the target, changes nothing, and returns the reason for each topic that it refuses.
    */

@@ -104,7 +104,13 @@ final class RestoreTool implements CopyContext.Action {
     String key = choose(backups, untilMs);
     BackupManifest backup = backups.manifest(key);
     report.line(BackupInspector.describe(backup));
-    backup.problems().forEach(problem -> report.line("  " + problem));
+    backup.problems().forEach(problem -> report.line("  When it was taken: " + problem));
+    if (number == null && !backup.problems().isEmpty()) {
+      throw new IOException(
+          "To restore it all the same, add --backup "
+              + backup.number()
+              + ". castellan backup list shows the others");
+    }
     if ((amqp != null && backup.extras().amqp() == null)
         || (servers.zooKeeper != null && backup.extras().znodes().isEmpty())) {
       throw new IOException(

@@ -20,6 +20,7 @@ import io.castellan.server.copy.TopicChoice;
 import io.castellan.server.copy.core.TopicSpec;
 import io.castellan.server.kafkaclient.ClusterClient;
 import io.castellan.server.kafkaclient.ClusterException;
+import io.castellan.server.kafkaclient.PartitionId;
 import io.castellan.server.lane.Clock;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -135,10 +136,8 @@ final class Mirror {
     List<String> failures = new ArrayList<>();
     try {
       updateTopics();
-      ClusterLogs logs = new ClusterLogs(source, "source");
-      PartitionFailures leftToCopier = (id, e) -> {};
-      logs.ends(logs.locate(TopicSpec.partitionsOf(followed), leftToCopier), leftToCopier)
-          .forEach(copier::setSourceEnd);
+      ends(source).forEach(copier::onSourceEnd);
+      ends(target).forEach(copier::onSinkEnd);
       var offsets =
           GroupOffsetCopier.read(source, Set.copyOf(followed.keySet())::contains, failures::add);
       failures.addAll(groups.write(offsets, copier.ends(), false));
@@ -150,6 +149,12 @@ final class Mirror {
     if (failures.isEmpty()) {
       metrics.updatedAtMs = Clock.SYSTEM.wallClockMs();
     }
+  }
+
+  private Map<PartitionId, Long> ends(ClusterClient cluster) {
+    ClusterLogs logs = new ClusterLogs(cluster, "cluster");
+    PartitionFailures leftToCopier = (id, e) -> {};
+    return logs.ends(logs.locate(TopicSpec.partitionsOf(followed), leftToCopier), leftToCopier);
   }
 
   private void copyAcls() {
@@ -202,13 +207,7 @@ final class Mirror {
     }
     followed.clear();
     followed.putAll(wanted);
-    // Even an idle partition must notice that its topic was deleted in the target and created
-    // again.
 
-    copier.assign(
-        TopicSpec.partitionsOf(followed).stream()
-            .filter(id -> targetTopics.existed(id.topic()))
-            .toList());
     copier.assign(TopicSpec.partitionsOf(followed));
   }
 }
