@@ -35,6 +35,7 @@ import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
+import io.castellan.server.config.TopicConfig;
 import io.castellan.server.config.ValueType;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
@@ -161,6 +162,8 @@ class LargeValuesTest {
       for (ConfigKey key : keys) {
         tryValues(resource, key).ifPresent(value -> largest.put(key.name(), value));
       }
+      // With it the topic refuses the records that put the other keys to use.
+      largest.remove(TopicConfig.COPY_KEY);
       for (var entry : largest.entrySet()) {
         if (alter(resource, entry.getKey(), SET, entry.getValue())) {
           stored.add(entry.getKey());
