@@ -95,6 +95,8 @@
     <excludedGroups>slow</excludedGroups>
     <!-- The leak detector tracks every buffer, but does not record a stack trace for each read and write, which is slow. -->
     <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</surefire.argLine>
+    <!-- Options that depend on the machine; see .ci/run. -->
+    <surefire.hostArgs/>
   </properties>
 
   <dependencyManagement>
@@ -815,7 +817,7 @@
               <castellan.log.burst>0</castellan.log.burst>
             </systemPropertyVariables>
             <!-- The number selects a JVM's range of ports. As a systemPropertyVariables entry it would be empty. -->
-            <argLine>${surefire.argLine} -Dcastellan.fork=${surefire.forkNumber}</argLine>
+            <argLine>${surefire.argLine} ${surefire.hostArgs} -Dcastellan.fork=${surefire.forkNumber}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- The servers log to target/surefire-reports/CLASS-output.txt. -->
             <redirectTestOutputToFile>true</redirectTestOutputToFile>

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
@@ -30,6 +31,7 @@ class BackupTest {
   @TempDir Path root;
 
   @Test
+  @FullMatrix
   void throughADirectory() throws Exception {
     backUpAndRestore(Files.createDirectory(root.resolve("backups")).toString(), 2, 1);
   }

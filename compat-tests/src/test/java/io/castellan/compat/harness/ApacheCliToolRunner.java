@@ -13,6 +13,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +33,10 @@ public final class ApacheCliToolRunner implements AutoCloseable {
    * the optimizing compiler.
    */
   private static final List<String> TOOL_JVM =
-      List.of("-Xmx256m", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", SHARED_CLIENTS);
+      Stream.concat(
+              JavaCommandBuilder.QUICK_START.stream(),
+              Stream.of("-Xmx256m", "-XX:+UseSerialGC", SHARED_CLIENTS))
+          .toList();
 
   private static final List<String> LOAD_JVM =
       List.of("-Xms512m", "-Xmx512m", "-XX:+UseParallelGC");
@@ -86,7 +90,9 @@ public final class ApacheCliToolRunner implements AutoCloseable {
    * may run for minutes but whose speed is not measured.
    */
   public static ApacheCliToolRunner forLongRuns(ApacheRelease release) {
-    return forLoad(release).withJvmOptions(List.of("-XX:TieredStopAtLevel=1", SHARED_CLIENTS));
+    return forLoad(release)
+        .withJvmOptions(JavaCommandBuilder.QUICK_START)
+        .withJvmOptions(List.of(SHARED_CLIENTS));
   }
 
   /** Returns a copy of this runner with additional JVM options. */

@@ -1,28 +1,42 @@
 package io.castellan.compat.harness;
 
 import java.io.File;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Builds command lines for Java processes, using the JDK that runs the tests. */
 public final class JavaCommandBuilder {
+  /** Options that make any JVM cheaper to start. */
+  static final List<String> QUICK_START = quickStart();
+
   /**
    * JVM options for short-lived or lightly loaded processes, chosen for fast startup and low
    * resource use.
    */
   public static final List<String> LIGHTWEIGHT_OPTIONS =
-      List.of(
-          "-Xmx512m",
-          "-XX:TieredStopAtLevel=1",
-          "-XX:+UseSerialGC",
-          "-Xshare:auto",
-          "-XX:+UnlockDiagnosticVMOptions",
-          "-XX:-BytecodeVerificationRemote");
+      Stream.concat(Stream.of("-Xmx512m", "-XX:+UseSerialGC", "-Xshare:auto"), QUICK_START.stream())
+          .toList();
 
   static final String JAVA = Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
   private JavaCommandBuilder() {}
+
+  private static List<String> quickStart() {
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                "-XX:TieredStopAtLevel=1",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:-BytecodeVerificationRemote"));
+    // CI gives the tests' own JVM this option where the kernel supports it.
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter("-XX:+UseTransparentHugePages"::equals)
+        .forEach(options::add);
+    return List.copyOf(options);
+  }
 
   /**
    * Returns {@code java <flags> -cp <classPath> <mainClass> <arguments>}. The entries of a {@code
