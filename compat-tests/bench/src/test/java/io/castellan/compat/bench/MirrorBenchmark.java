@@ -18,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Collectors;
@@ -232,6 +233,8 @@ final class MirrorBenchmark {
   private static long awaitRecords(Admin admin, List<TopicPartition> partitions, long least) {
     var request =
         partitions.stream().collect(Collectors.toMap(each -> each, each -> OffsetSpec.latest()));
+    Set<String> topics = partitions.stream().map(TopicPartition::topic).collect(Collectors.toSet());
+    Await.until("the topics", TIMEOUT, () -> admin.listTopics().names().get().containsAll(topics));
     AtomicLong records = new AtomicLong();
     Await.until(
         least + " records",
