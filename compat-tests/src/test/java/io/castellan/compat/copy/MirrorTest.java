@@ -13,6 +13,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
@@ -206,8 +207,16 @@ class MirrorTest {
     assertTrue(rest.removeAll(consumed));
     assertEquals(rest, CopyLoad.consume(target.bootstrap()));
 
-    // Apache Kafka leads half of the partitions, and the target hands out the producer ids that the
-    // source has used.
+    if (CompatibilityMatrix.isFull()) {
+      swapBack(load, target);
+    }
+  }
+
+  /**
+   * Apache Kafka leads half of the partitions, and the target hands out the producer ids that the
+   * source has used.
+   */
+  private static void swapBack(CopyLoad load, KraftCluster target) throws Exception {
     target.allowError(APACHE_LEADER_CHANGE);
     target.swap(2, KraftServer.APACHE_4_4);
     changeLeaders(target.bootstrap());
