@@ -85,7 +85,7 @@ final class BackupInspector implements CopyContext.Action {
     damage.forEach(report::line);
     if (damage.isEmpty() && !unused.isEmpty()) {
       report.line(
-          "No backup refers to these objects. Unless one was running during this check, they can be deleted:");
+          "No manifest here refers to these objects. Keep them if a backup is running, or if one is missing from the list above. Otherwise they can be deleted:");
       unused.forEach(key -> report.line("  " + key));
     }
     if (!hasBackup) {
