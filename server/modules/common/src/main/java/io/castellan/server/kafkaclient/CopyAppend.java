@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The records start with an empty batch that is not stored. Its base timestamp is a hash of the
  * topic's {@code castellan.copy.of}. If its partition leader epoch is {@link #NEXT}, the log must
- * end at its base offset. With {@link #FIRST} the log must end at 0, and starts anew at that
- * offset. The other batches ascend from there, with any gaps, and have no producer. The writer
- * needs Alter on the topic, besides Write.
+ * end at its base offset. With {@link #FIRST} the log must end at 0, and restarts at that offset.
+ * The other batches ascend from there, with any gaps, and have no producer. The writer needs Alter
+ * on the topic, besides Write.
  *
  * <p>A writer first asks each broker for {@link #VERSION_KEY}. If one without the extension takes
  * that broker's place, it refuses the empty batch.

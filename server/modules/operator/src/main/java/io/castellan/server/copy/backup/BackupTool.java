@@ -47,7 +47,7 @@ import picocli.CommandLine.Option;
     footer = CopyContext.EXIT_CODES)
 public final class BackupTool implements CopyContext.Action {
   private static final String REMEDY =
-      "Add --forget with its name to back it up anew. The earlier backups keep the old one.";
+      "Add --forget with its name to back it up from its start. The earlier backups keep the old one.";
 
   @Option(
       names = "--to",
