@@ -19,6 +19,7 @@
   </licenses>
 
   <modules>
+    <module>server/modules/testing</module>
     <module>zk-protocol</module>
     <module>kafka-protocol</module>
     <module>amqp-protocol</module>
@@ -816,8 +817,7 @@
               <!-- Tests share a JVM, so one test's log lines must not suppress those that the next one checks. -->
               <castellan.log.burst>0</castellan.log.burst>
             </systemPropertyVariables>
-            <!-- The number selects a JVM's range of ports. As a systemPropertyVariables entry it would be empty. -->
-            <argLine>${surefire.argLine} ${surefire.hostArgs} -Dcastellan.fork=${surefire.forkNumber}</argLine>
+            <argLine>${surefire.argLine} ${surefire.hostArgs}</argLine>
             <trimStackTrace>false</trimStackTrace>
             <!-- The servers log to target/surefire-reports/CLASS-output.txt. -->
             <redirectTestOutputToFile>true</redirectTestOutputToFile>

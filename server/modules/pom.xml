@@ -26,6 +26,12 @@
 
   <dependencies>
     <dependency>
+      <groupId>io.castellan</groupId>
+      <artifactId>castellan-testing</artifactId>
+      <version>${project.version}</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <scope>test</scope>

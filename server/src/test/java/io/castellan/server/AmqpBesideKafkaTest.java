@@ -12,6 +12,7 @@ import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.MessageProperties;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.HttpURLConnection;
 import java.net.Proxy;

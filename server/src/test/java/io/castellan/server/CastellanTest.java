@@ -9,6 +9,7 @@ import io.castellan.kafka.protocol.record.Compression;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.startup.ConfigCheckCommand;
 import io.castellan.server.startup.ServerCommandLineOptions;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,6 +3,7 @@ package io.castellan.server;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.server.console.WebConsoleTestClient;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

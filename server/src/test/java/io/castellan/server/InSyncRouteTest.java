@@ -2,6 +2,7 @@ package io.castellan.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.castellan.testing.FreePorts;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;

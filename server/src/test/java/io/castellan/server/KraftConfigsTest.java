@@ -13,6 +13,7 @@ import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.kraft.image.EntityConfigs;
 import io.castellan.server.kafka.kraft.image.MetadataReplay;
 import io.castellan.server.kafka.zk.data.ConfigPaths;
+import io.castellan.testing.FreePorts;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;

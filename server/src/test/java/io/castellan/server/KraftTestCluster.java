@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.storagetool.StorageTool;
+import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintStream;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.console.WebConsoleTestClient;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;

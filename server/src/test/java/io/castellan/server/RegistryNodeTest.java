@@ -32,6 +32,7 @@ import io.castellan.server.logs.LogCluster;
 import io.castellan.server.metrics.CastellanVersion;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.net.http.HttpClient;

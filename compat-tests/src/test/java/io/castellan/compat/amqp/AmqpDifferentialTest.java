@@ -2,8 +2,8 @@ package io.castellan.compat.amqp;
 
 import static org.junit.jupiter.api.Assertions.fail;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.ConnectionFactory;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -71,8 +71,8 @@ public final class AmqpNode implements AutoCloseable {
       throws IOException {
     product.assumeAvailable();
     Map<String, Integer> ports = new HashMap<>(otherPorts);
-    ports.put("amqp", PortAllocator.free());
-    ports.put("http", PortAllocator.free());
+    ports.put("amqp", FreePorts.free());
+    ports.put("http", FreePorts.free());
     AmqpNode node = new AmqpNode(product, ports);
     node.configure(directory, plugins, config);
     return node.launchOrKill(directory);
@@ -81,7 +81,7 @@ public final class AmqpNode implements AutoCloseable {
   /** Starts another node that joins this one's cluster. Close it before this one. */
   public AmqpNode startPeer(String name, Path directory) throws IOException {
     AmqpNode peer =
-        new AmqpNode(product, Map.of("amqp", PortAllocator.free(), "http", PortAllocator.free()));
+        new AmqpNode(product, Map.of("amqp", FreePorts.free(), "http", FreePorts.free()));
     String peerName = name + "@localhost";
     peer.configure(
         directory,
@@ -288,7 +288,7 @@ public final class AmqpNode implements AutoCloseable {
     // The other test JVM has a node of the same name.
     environment.put("CASTELLAN_NODE_REGISTRY", directory.resolve("registry").toString());
     environment.put("RABBITMQ_NODENAME", "rabbit@localhost");
-    environment.put("RABBITMQ_DIST_PORT", Integer.toString(PortAllocator.free()));
+    environment.put("RABBITMQ_DIST_PORT", Integer.toString(FreePorts.free()));
     environment.put("RABBITMQ_CONFIG_FILE", configFile.toString());
     environment.put("RABBITMQ_CONFIG_FILES", directory.resolve("conf.d").toString());
     environment.put(

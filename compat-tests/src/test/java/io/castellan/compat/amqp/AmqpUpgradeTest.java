@@ -7,12 +7,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.GetResponse;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,10 +55,9 @@ class AmqpUpgradeTest {
     final int id = sites.size();
     final String name = "node" + id + "@localhost";
     final Path home = root.resolve("node" + id);
-    final AmqpNode node =
-        AmqpNode.running(Product.CASTELLAN, PortAllocator.free(), PortAllocator.free());
-    final int clusterPort = PortAllocator.free();
-    final int controllerPort = PortAllocator.free();
+    final AmqpNode node = AmqpNode.running(Product.CASTELLAN, FreePorts.free(), FreePorts.free());
+    final int clusterPort = FreePorts.free();
+    final int controllerPort = FreePorts.free();
     List<String> arguments = List.of("rabbitmq-server");
     @Nullable ServerProcess process;
 
@@ -84,7 +83,7 @@ class AmqpUpgradeTest {
                         .collect(Collectors.joining(",")),
                 "controller.listener.names=CONTROLLER",
                 "listeners=PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d"
-                    .formatted(PortAllocator.free(), controllerPort),
+                    .formatted(FreePorts.free(), controllerPort),
                 "log.dirs=" + home.resolve("logs")));
         arguments =
             List.of(

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.amqp.ProcessCluster.Host;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -28,7 +28,7 @@ class ClusterTutorialTest {
 
   @Test
   void aClusterBehindHaproxyLosesNothingThatItHasConfirmed() throws Exception {
-    assumeTrue(Files.isExecutable(ProcessCluster.HAPROXY), "HAProxy is not installed");
+    ThirdParty.require(Files.isExecutable(ProcessCluster.HAPROXY), "HAProxy is not installed");
     try (ProcessCluster cluster = new ProcessCluster(root)) {
       List<Host> hosts = cluster.hosts();
       List<Host> sample = CompatibilityMatrix.isFull() ? hosts : hosts.subList(0, 1);

@@ -21,7 +21,7 @@ import com.rabbitmq.client.Recoverable;
 import com.rabbitmq.client.RecoveryListener;
 import com.rabbitmq.client.impl.AMQImpl;
 import com.rabbitmq.client.impl.LongStringHelper;
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

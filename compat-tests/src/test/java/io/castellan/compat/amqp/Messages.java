@@ -7,7 +7,7 @@ import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.GetResponse;
 import com.rabbitmq.client.LongString;
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

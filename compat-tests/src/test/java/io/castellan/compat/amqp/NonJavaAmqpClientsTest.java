@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -26,14 +27,13 @@ class NonJavaAmqpClientsTest {
   @OnBothServers
   void amqplib(Vhost vhost) throws Exception {
     String library = ExternalProgramRunner.nodeLibrary("amqplib");
-    ExternalProgramRunner.assumeInstalled(
-        !library.isEmpty(), "amqplib for Node.js is not installed (npm -g)");
+    ThirdParty.require(!library.isEmpty(), "amqplib for Node.js is not installed (npm -g)");
     assertPasses(vhost, "node", script("amqplib_scenarios.js"), library, vhost.uri());
   }
 
   @OnBothServers
   void amqpTools(Vhost vhost) throws Exception {
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         ExternalProgramRunner.firstThatRuns("amqp-get", "/usr/bin/amqp-get", "--help").isPresent(),
         "amqp-tools is not installed (Debian: amqp-tools)");
     String url = "--url=" + vhost.uri();
@@ -58,7 +58,7 @@ class NonJavaAmqpClientsTest {
     Optional<String> python =
         ExternalProgramRunner.firstThatRuns(
             "/usr/bin/python3", "python3", "-c", "import " + module);
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         python.isPresent(), module + " is not installed (Debian: python3-" + module + ")");
     return python.orElseThrow();
   }

@@ -2,7 +2,7 @@ package io.castellan.compat.amqp;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;

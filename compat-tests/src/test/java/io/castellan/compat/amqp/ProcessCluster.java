@@ -4,12 +4,12 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.deployment.SimulatedContainerNetwork;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerLogErrorScanner;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -41,13 +41,13 @@ final class ProcessCluster implements AutoCloseable {
     final Path home;
 
     /** The proxy's port that prefers this node, and falls back to the others. */
-    final int amqpFront = PortAllocator.free();
+    final int amqpFront = FreePorts.free();
 
     /** The proxy's port for this node's management API. */
-    final int httpFront = PortAllocator.free();
+    final int httpFront = FreePorts.free();
 
-    private final int amqpPort = network == null ? PortAllocator.free() : 5672;
-    private final int httpPort = network == null ? PortAllocator.free() : 15672;
+    private final int amqpPort = network == null ? FreePorts.free() : 5672;
+    private final int httpPort = network == null ? FreePorts.free() : 15672;
     private final @Nullable String namespace;
     private final Map<String, String> variables = new HashMap<>();
     private @Nullable ServerProcess process;
@@ -61,7 +61,7 @@ final class ProcessCluster implements AutoCloseable {
         namespace = null;
         node = name + "@127.0.0.1";
         variables.put("CASTELLAN_NODE_REGISTRY", root.resolve("registry").toString());
-        variables.put("RABBITMQ_DIST_PORT", Integer.toString(PortAllocator.free()));
+        variables.put("RABBITMQ_DIST_PORT", Integer.toString(FreePorts.free()));
         Files.write(
             Files.createDirectories(home.resolve("etc/rabbitmq")).resolve("rabbitmq.conf"),
             List.of(

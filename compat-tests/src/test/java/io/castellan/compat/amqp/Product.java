@@ -1,6 +1,6 @@
 package io.castellan.compat.amqp;
 
-import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.ThirdParty;
 import java.util.Locale;
 import org.junit.jupiter.api.Assumptions;
 
@@ -20,7 +20,7 @@ public enum Product {
   public void assumeAvailable() {
     Assumptions.assumeTrue(isSelected(), "castellan.amqp.only names the other server");
     if (this == RABBITMQ && runningPorts().isEmpty()) {
-      ExternalProgramRunner.assumeInstalled(
+      ThirdParty.require(
           RabbitInstallation.find().isPresent(),
           "RabbitMQ is not installed (conda-forge: rabbitmq-server)");
     }

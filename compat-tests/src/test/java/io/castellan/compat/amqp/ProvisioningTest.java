@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.io.File;
 import java.io.InputStream;
 import java.net.URI;
@@ -124,7 +125,7 @@ class ProvisioningTest {
   }
 
   private static void assumeInstalled(String program) throws Exception {
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         ExternalProgramRunner.firstThatRuns(program, "/usr/bin/" + program, "--version")
             .isPresent(),
         program + " is not installed");

@@ -12,7 +12,7 @@ import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.DefaultConsumer;
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package io.castellan.compat.amqp;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -45,13 +45,13 @@ record RabbitInstallation(Path bin) {
         Files.writeString(
             directory.resolve("erl_inetrc"),
             "{host, {127,0,0,1}, [\"localhost\"]}.\n{lookup, [file]}.\n");
-    String toolPort = Integer.toString(PortAllocator.free());
+    String toolPort = Integer.toString(FreePorts.free());
     Map<String, String> variables = new HashMap<>();
     variables.put("PATH", bin + File.pathSeparator + System.getenv("PATH"));
     variables.put("LANG", "C.UTF-8");
     variables.put("ERL_INETRC", resolver.toString());
     variables.put("ERL_EPMD_ADDRESS", "127.0.0.1");
-    variables.put("ERL_EPMD_PORT", Integer.toString(PortAllocator.free()));
+    variables.put("ERL_EPMD_PORT", Integer.toString(FreePorts.free()));
     variables.put("RABBITMQ_CTL_DIST_PORT_MIN", toolPort);
     variables.put("RABBITMQ_CTL_DIST_PORT_MAX", toolPort);
     variables.put("RABBITMQ_CTL_ERL_ARGS", ERLANG_FLAGS);

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import com.rabbitmq.client.AMQP;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.ShutdownSignalException;
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
 

@@ -5,14 +5,13 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.AMQP.BasicProperties;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -42,15 +41,15 @@ class ServerOptionsTest {
   @ParameterizedTest
   @EnumSource
   void optionsApplyAlike(Product product, @TempDir Path directory) throws Exception {
-    assumeTrue(product == Product.CASTELLAN || CompatibilityMatrix.isFull(), "Full matrix only");
+    CompatibilityMatrix.sample(product == Product.CASTELLAN);
     TestCertificates tls = SharedNodes.certificates();
-    int tlsPort = PortAllocator.free();
+    int tlsPort = FreePorts.free();
     List<String> config = new ArrayList<>(CONFIG);
     config.add("listeners.ssl.default = 127.0.0.1:" + tlsPort);
     config.add("ssl_options.certfile = " + tls.certificateFile());
     config.add("ssl_options.keyfile = " + tls.keyFile());
     config.add("prometheus.tcp.ip = 127.0.0.1");
-    int metricsPort = PortAllocator.free();
+    int metricsPort = FreePorts.free();
     config.add("prometheus.tcp.port = " + metricsPort);
     try (AmqpNode node =
             AmqpNode.start(product, directory, List.of("rabbitmq_prometheus"), config);

@@ -1,10 +1,10 @@
 package io.castellan.compat.amqp;
 
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerLogErrorScanner;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -70,8 +70,8 @@ final class SharedNodes {
       String[] ports = product.runningPorts().split(",", 2);
       return AmqpNode.running(product, Integer.parseInt(ports[0]), Integer.parseInt(ports[1]));
     }
-    int tlsPort = PortAllocator.free();
-    int prometheusPort = PortAllocator.free();
+    int tlsPort = FreePorts.free();
+    int prometheusPort = FreePorts.free();
     TestCertificates tls = certificates();
     List<String> config =
         List.of(

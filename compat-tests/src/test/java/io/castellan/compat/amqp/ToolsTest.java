@@ -6,14 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.server.amqp.ctl.CliTool;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.ByteArrayOutputStream;
 import java.io.InputStream;
 import java.io.PrintStream;
@@ -38,7 +37,7 @@ class ToolsTest {
   @ParameterizedTest
   @EnumSource
   void toolsBehaveAlike(Product product, @TempDir Path directory) throws Exception {
-    assumeTrue(product == Product.CASTELLAN || CompatibilityMatrix.isFull(), "Full matrix only");
+    CompatibilityMatrix.sample(product == Product.CASTELLAN);
     try (AmqpNode node = AmqpNode.start(product, directory, List.of(), List.of())) {
       followsTheTranscript(node);
       closesAConnectionByItsPid(node);

@@ -2,19 +2,19 @@ package io.castellan.compat.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
 import com.rabbitmq.client.GetResponse;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -38,9 +38,9 @@ import org.junit.jupiter.api.io.TempDir;
 class AmqpBrowserTest {
   private static final String MARKUP = "<img src=x onerror=alert(1)><b id=injected>bold</b>";
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
-  private static final int AMQP_PORT = PortAllocator.free();
-  private static final int MANAGEMENT_PORT = PortAllocator.free();
-  private static final int CONSOLE_PORT = PortAllocator.free();
+  private static final int AMQP_PORT = FreePorts.free();
+  private static final int MANAGEMENT_PORT = FreePorts.free();
+  private static final int CONSOLE_PORT = FreePorts.free();
 
   private static ServerProcess node;
   private static HeadlessBrowser browser;
@@ -48,14 +48,15 @@ class AmqpBrowserTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    ThirdParty.require(
+        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
     Path conf =
         Files.write(
             directory.resolve("rabbitmq.conf"),
             List.of(
                 "listeners.tcp.default = 127.0.0.1:" + AMQP_PORT,
                 "management.tcp.ip = 127.0.0.1",
-                "distribution.listener.port_range.min = " + PortAllocator.free(),
+                "distribution.listener.port_range.min = " + FreePorts.free(),
                 "management.tcp.port = " + MANAGEMENT_PORT));
     Files.writeString(directory.resolve("enabled_plugins"), "[rabbitmq_shovel_management].");
     downloads = directory.resolve("downloads");
@@ -65,8 +66,7 @@ class AmqpBrowserTest {
             "castellan.amqp.config.file=" + conf,
             "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT);
     node =
-        CastellanProcessLauncher.combinedUnder(
-            List.of(), directory, PortAllocator.free(), properties);
+        CastellanProcessLauncher.combinedUnder(List.of(), directory, FreePorts.free(), properties);
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
     ReadinessProbe ready = ReadinessProbe.http(CONSOLE_PORT, "/health/ready");
     Await.until("the node to become ready", Duration.ofMinutes(1), ready::isReady);
@@ -199,8 +199,8 @@ class AmqpBrowserTest {
 
   /** Also saves light and dark screenshots of each page under {@code target/}. */
   @Test
+  @FullMatrix
   void everyPageFitsNarrowWindow() throws Exception {
-    assumeTrue(CompatibilityMatrix.isFull(), "runs only with -Pfull-matrix");
     try (Connection worker = connect()) {
       Channel channel = worker.createChannel();
       channel.queueDeclare("retries", true, false, false, Map.of());

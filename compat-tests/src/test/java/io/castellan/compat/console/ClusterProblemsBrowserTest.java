@@ -4,13 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -44,14 +45,15 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ProcessLeakCheck.class)
 // NullAway is suppressed because the fields are always initialized before any test runs.
 @SuppressWarnings("NullAway.Init")
+@FullMatrix
 class ClusterProblemsBrowserTest {
   private static final String TOPIC = "orders";
   private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
 
   private static HeadlessBrowser browser;
 
-  private final int kafkaPort = PortAllocator.free();
-  private final int consolePort = PortAllocator.free();
+  private final int kafkaPort = FreePorts.free();
+  private final int consolePort = FreePorts.free();
   private final String bootstrapServer = "127.0.0.1:" + kafkaPort;
 
   @TempDir private Path directory;
@@ -59,8 +61,8 @@ class ClusterProblemsBrowserTest {
 
   @BeforeAll
   static void startBrowser(@TempDir Path home) throws IOException {
-    assumeTrue(CompatibilityMatrix.isFull(), "runs only with -Pfull-matrix");
-    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    ThirdParty.require(
+        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
     browser = new HeadlessBrowser(home.resolve("browser"), home.resolve("downloads"));
   }
 
@@ -130,7 +132,7 @@ class ClusterProblemsBrowserTest {
 
   @Test
   void unreachableAdvertisedAddressIsShownUntilItIsCorrected() {
-    String closedPort = "127.0.0.1:" + PortAllocator.free();
+    String closedPort = "127.0.0.1:" + FreePorts.free();
     startNode(List.of(), "advertised.listeners=PLAINTEXT://" + closedPort);
 
     openOverview()

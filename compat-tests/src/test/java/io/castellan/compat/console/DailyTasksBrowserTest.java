@@ -2,14 +2,14 @@ package io.castellan.compat.console;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.nio.charset.StandardCharsets;
@@ -63,10 +63,11 @@ class DailyTasksBrowserTest {
 
   @BeforeAll
   static void startEverything(@TempDir Path directory) throws Exception {
-    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
-    int zooKeeperPort = PortAllocator.free();
-    int kafkaPort = PortAllocator.free();
-    int consolePort = PortAllocator.free();
+    ThirdParty.require(
+        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    int zooKeeperPort = FreePorts.free();
+    int kafkaPort = FreePorts.free();
+    int consolePort = FreePorts.free();
     String brokers = "127.0.0.1:" + kafkaPort;
     started(
         CastellanProcessLauncher.combined(
@@ -78,7 +79,7 @@ class DailyTasksBrowserTest {
     started(
         CastellanProcessLauncher.kafka(
             Files.createDirectory(directory.resolve("second")),
-            PortAllocator.free(),
+            FreePorts.free(),
             "127.0.0.1:" + zooKeeperPort,
             "broker.id=2"));
     connect = started(new FakeConnect());

@@ -1,9 +1,9 @@
 package io.castellan.compat.console;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.net.URI;
@@ -40,7 +40,7 @@ final class HeadlessBrowser implements AutoCloseable {
   private final RemoteWebDriver driver;
 
   HeadlessBrowser(Path directory, Path downloads) throws IOException {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     chromeDriver =
         ServerProcess.start(
             "chromedriver",

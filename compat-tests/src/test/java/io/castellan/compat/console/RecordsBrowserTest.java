@@ -3,15 +3,15 @@ package io.castellan.compat.console;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -62,9 +62,9 @@ class RecordsBrowserTest {
       "{\"type\":\"object\",\"properties\":{\"page\":{\"type\":\"string\"}},\"required\":[\"page\"]}";
   private static final long START_MS = System.currentTimeMillis() - 60_000;
   private static final Path SCREENSHOTS = Path.of("target", "console-screenshots");
-  private static final int KAFKA_PORT = PortAllocator.free();
-  private static final int CONSOLE_PORT = PortAllocator.free();
-  private static final int REGISTRY_PORT = PortAllocator.free();
+  private static final int KAFKA_PORT = FreePorts.free();
+  private static final int CONSOLE_PORT = FreePorts.free();
+  private static final int REGISTRY_PORT = FreePorts.free();
 
   private static ServerProcess node;
   private static HeadlessBrowser browser;
@@ -72,7 +72,8 @@ class RecordsBrowserTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws Exception {
-    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    ThirdParty.require(
+        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
     List<String> properties =
         List.of(
             "castellan.console.listener=127.0.0.1:" + CONSOLE_PORT,
@@ -313,7 +314,7 @@ class RecordsBrowserTest {
 
   @SuppressWarnings("try")
   private static void expectInStandaloneConsole(Path directory, String text, String... options) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     String[] all =
         Stream.concat(Stream.of(options), Stream.of("--bootstrap-server=127.0.0.1:" + KAFKA_PORT))
             .toArray(String[]::new);

@@ -1,10 +1,10 @@
 package io.castellan.compat.console;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -43,11 +43,11 @@ final class SecuredWebConsoleTestCluster implements AutoCloseable {
     while (ports.size() < IDS.size()) {
       ports.add(
           new Ports(
-              PortAllocator.free(),
-              PortAllocator.free(),
-              PortAllocator.free(),
-              PortAllocator.free(),
-              PortAllocator.free()));
+              FreePorts.free(),
+              FreePorts.free(),
+              FreePorts.free(),
+              FreePorts.free(),
+              FreePorts.free()));
     }
     for (int id : IDS) {
       writeConfig(id);

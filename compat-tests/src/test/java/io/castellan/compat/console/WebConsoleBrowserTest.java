@@ -5,11 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.sun.net.httpserver.HttpServer;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -126,7 +127,8 @@ class WebConsoleBrowserTest {
 
   @BeforeAll
   static void startClusterAndLogIn(@TempDir Path directory) throws Exception {
-    assumeTrue(HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
+    ThirdParty.require(
+        HeadlessBrowser.isInstalled(), "chromium and chromedriver are not on the PATH");
     cluster = new SecuredWebConsoleTestCluster(directory, startWebhook());
     downloads = directory.resolve("downloads");
     browser = new HeadlessBrowser(directory.resolve("browser"), downloads);
@@ -337,8 +339,8 @@ class WebConsoleBrowserTest {
   }
 
   @Test
+  @FullMatrix
   void groupPageShowsMembersOfShareGroup() {
-    assumeTrue(CompatibilityMatrix.isFull(), "runs only with -Pfull-matrix");
     try (KafkaShareConsumer<String, String> consumer =
         new KafkaShareConsumer<>(consumerConfig("packing"))) {
       consumer.subscribe(List.of("orders"));

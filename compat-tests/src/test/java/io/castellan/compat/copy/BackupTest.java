@@ -7,20 +7,20 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -38,7 +38,7 @@ class BackupTest {
 
   @Test
   void throughS3() throws Exception {
-    Assumptions.assumeTrue(SeaweedServer.isInstalled(), "SeaweedFS is not installed");
+    ThirdParty.require(SeaweedServer.isInstalled(), "SeaweedFS is not installed");
     try (SeaweedServer s3 = SeaweedServer.start(Files.createDirectory(root.resolve("s3")))) {
       Path config =
           Files.write(

@@ -4,12 +4,12 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class CopyLoad implements AutoCloseable {
   static final String ORDERS = "orders";
   static final String STATE = "state";
   static final String GROUP = "billing";
-  static final Duration TIMEOUT = Await.scaledTimeout(120);
+  static final Duration TIMEOUT = Duration.ofSeconds(120);
 
   /** A record with everything that a copy must keep. */
   record Entry(

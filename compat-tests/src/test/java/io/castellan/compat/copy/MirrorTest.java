@@ -11,18 +11,18 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collections;
@@ -129,7 +129,7 @@ class MirrorTest {
             ApacheServerLauncher.kafka(
                 ApacheRelease.KAFKA_2_7_2,
                 Files.createDirectory(root.resolve("second")),
-                PortAllocator.free(),
+                FreePorts.free(),
                 first.connect(),
                 lines.get(0),
                 lines.get(1),

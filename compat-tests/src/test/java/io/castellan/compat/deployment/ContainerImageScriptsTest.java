@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -76,8 +76,8 @@ class ContainerImageScriptsTest {
 
   @Test
   void printsStartupLogLineThatTestcontainersWaitsFor() throws IOException {
-    int port = PortAllocator.free();
-    int zooKeeperPort = PortAllocator.free();
+    int port = FreePorts.free();
+    int zooKeeperPort = FreePorts.free();
     Map<String, String> variables =
         Map.of(
             "ZOOKEEPER_CLIENT_PORT",
@@ -109,7 +109,7 @@ class ContainerImageScriptsTest {
     for (int id = 1; id <= 3; id++) {
       servers.append(
           "server.%d=127.0.0.1:%d:%d;%d "
-              .formatted(id, PortAllocator.free(), PortAllocator.free(), PortAllocator.free()));
+              .formatted(id, FreePorts.free(), FreePorts.free(), FreePorts.free()));
     }
     Map<String, String> variables =
         Map.of(

@@ -2,7 +2,7 @@ package io.castellan.compat.deployment;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;

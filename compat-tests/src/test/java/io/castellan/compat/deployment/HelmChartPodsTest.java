@@ -6,8 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the Helm chart by running its pods, each in its own network namespace. */
+@FullMatrix
 class HelmChartPodsTest {
   private static final String BROKERS =
       "castellan-0.%1$s:9092,castellan-1.%1$s:9092,castellan-2.%1$s:9092".formatted(POD_DOMAIN);

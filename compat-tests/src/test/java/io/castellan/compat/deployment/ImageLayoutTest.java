@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,7 +38,7 @@ class ImageLayoutTest {
       """;
 
   private final Path directory;
-  private final int port = PortAllocator.free();
+  private final int port = FreePorts.free();
 
   ImageLayoutTest(@TempDir Path directory) {
     this.directory = directory;
@@ -252,7 +252,7 @@ class ImageLayoutTest {
         .with(resources.resolve("run-in-layout.sh").toString())
         .with(directory.resolve("scratch").toString(), directory.resolve("home").toString())
         .with(home.resolve("config/docker").toString(), directory.resolve("init").toString(), uid)
-        .with("PORT=" + port, "OTHER_PORT=" + PortAllocator.free(), "sh", "-c", commands)
+        .with("PORT=" + port, "OTHER_PORT=" + FreePorts.free(), "sh", "-c", commands)
         .withTimeout(TIMEOUT);
   }
 }

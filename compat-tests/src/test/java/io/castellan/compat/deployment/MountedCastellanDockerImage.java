@@ -2,10 +2,9 @@ package io.castellan.compat.deployment;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.Await;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,14 +26,13 @@ record MountedCastellanDockerImage(Path root, YamlNode config) {
    * this machine cannot run them.
    */
   static synchronized MountedCastellanDockerImage get() {
-    assumeTrue(CompatibilityMatrix.isFull(), "Runs only in the full matrix");
     assumeTrue(
         System.getProperty(BASE_PROPERTY) != null || System.getProperty(IMAGE_PROPERTY) != null,
         "Set -D%s to a Debian image to build on, or -D%s to a Castellan image"
             .formatted(BASE_PROPERTY, IMAGE_PROPERTY));
     assumeTrue(ExternalCommand.of("unshare", "--net", "true").succeeds(), "Namespaces need root");
     for (String program : List.of("buildah", "ip", "kcat", "openssl", "socat")) {
-      ExternalProgramRunner.assumeInstalled(
+      ThirdParty.require(
           ExternalCommand.of("which", program).succeeds(), program + " is not installed");
     }
     if (instance == null) {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests the container image, started the way that {@code docker run} and the Docker Compose files
  * would start it.
  */
+@FullMatrix
 class MountedCastellanDockerImageTest {
   private final MountedCastellanDockerImage image = MountedCastellanDockerImage.get();
   private final Path directory;

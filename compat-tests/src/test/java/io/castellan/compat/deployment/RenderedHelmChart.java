@@ -2,7 +2,7 @@ package io.castellan.compat.deployment;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
-import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -21,8 +21,7 @@ record RenderedHelmChart(List<YamlNode> manifests) {
   private static final Pattern VARIABLE_REFERENCE = Pattern.compile("\\$\\$|\\$\\((\\w+)\\)");
 
   static void assumeHelmIsInstalled() {
-    ExternalProgramRunner.assumeInstalled(
-        ExternalCommand.of("helm", "version").succeeds(), "helm is not installed");
+    ThirdParty.require(ExternalCommand.of("helm", "version").succeeds(), "helm is not installed");
   }
 
   /**
@@ -50,7 +49,7 @@ record RenderedHelmChart(List<YamlNode> manifests) {
   /** Exports a release's chart from the Git history into a directory, and returns its path. */
   static Path export(ReleasedCastellanBuild release, Path directory) {
     String archive = directory.resolve("chart.tar").toString();
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         ExternalCommand.of("git", "-C", DIRECTORY.toString(), "archive", "--prefix=released/")
             .with("-o", archive, release.commit())
             .succeeds(),

@@ -1,6 +1,6 @@
 package io.castellan.compat.deployment;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

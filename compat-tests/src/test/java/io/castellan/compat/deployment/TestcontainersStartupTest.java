@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * container first waits for a start script. Testcontainers copies that script in once the mapped
  * port is known, and then waits for a log line that signals readiness.
  */
+@FullMatrix
 class TestcontainersStartupTest {
   private static final int MAPPED_PORT = 32768;
   private static final String START_SCRIPT = "/tmp/testcontainers_start.sh";

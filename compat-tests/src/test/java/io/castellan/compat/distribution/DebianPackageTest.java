@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.deployment.ExternalCommand;
 import io.castellan.compat.harness.CastellanProcessLauncher;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Comparator;
@@ -148,7 +149,8 @@ class DebianPackageTest {
         UnpackedReleaseArchive.list(
             CastellanProcessLauncher.home().resolve("server/target"), "castellan_*.deb");
     assumeTrue(!packages.isEmpty(), "there is no package; mvn verify builds it");
-    assumeTrue(Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");
+    ThirdParty.require(
+        Files.isExecutable(Path.of("/usr/bin/dpkg-deb")), "dpkg-deb is not installed");
     return packages.stream()
         .max(Comparator.comparing(file -> file.toFile().lastModified()))
         .orElseThrow();

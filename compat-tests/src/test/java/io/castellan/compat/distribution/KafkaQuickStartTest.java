@@ -3,14 +3,15 @@ package io.castellan.compat.distribution;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -26,8 +27,8 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 @EnabledOnOs(OS.LINUX)
 class KafkaQuickStartTest {
-  private final int brokerPort = PortAllocator.free();
-  private final int zooKeeperPort = PortAllocator.free();
+  private final int brokerPort = FreePorts.free();
+  private final int zooKeeperPort = FreePorts.free();
   private final String bootstrap = " --bootstrap-server 127.0.0.1:" + brokerPort;
 
   @TempDir Path directory;
@@ -60,7 +61,7 @@ class KafkaQuickStartTest {
       // Apache's shell sometimes runs the command before it has published what it has read.
       Await.until(
           "the shell to list the topic",
-          Await.scaledTimeout(120),
+          Duration.ofSeconds(120),
           () -> type(archive, "", list).contains("connect-test\n"));
     }
   }
@@ -156,7 +157,7 @@ class KafkaQuickStartTest {
 
   private UnpackedReleaseArchive unpack() throws Exception {
     UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory);
-    int controllerPort = PortAllocator.free();
+    int controllerPort = FreePorts.free();
     try (Stream<Path> files = Files.walk(archive.home().resolve("config"))) {
       for (Path file : files.filter(file -> file.toString().endsWith(".properties")).toList()) {
         Files.writeString(

@@ -3,19 +3,19 @@ package io.castellan.compat.distribution;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.compat.deployment.ExternalCommand;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -94,8 +94,8 @@ class ReleaseArchiveTest {
       }
       assertTrue(archive.run("castellan", "tools", "list").contains("kafka-topics.sh"));
       assertTrue(Files.isExecutable(archive.home().resolve("bin/rabbitmq-server")));
-      int zooKeeperPort = PortAllocator.free();
-      int brokerPort = PortAllocator.free();
+      int zooKeeperPort = FreePorts.free();
+      int brokerPort = FreePorts.free();
       String zooCfg =
           copy(
               archive,
@@ -130,7 +130,7 @@ class ReleaseArchiveTest {
       Path cache = archive.home().resolve("lib/cds");
       Await.until(
           "the server's archiver",
-          Await.scaledTimeout(60),
+          Duration.ofSeconds(60),
           () -> Files.exists(cache.resolve("archive.lock")));
       archive.run("castellan", "stop");
 
@@ -144,8 +144,8 @@ class ReleaseArchiveTest {
   @Test
   void unitsThatNameApachesMainClassesStartCastellan() throws Exception {
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
-      int zooKeeperPort = PortAllocator.free();
-      int brokerPort = PortAllocator.free();
+      int zooKeeperPort = FreePorts.free();
+      int brokerPort = FreePorts.free();
       String data = directory.resolve("zookeeper").toString();
       String lib = archive.home() + "/lib/*";
       String libs = archive.home() + "/libs/*";
@@ -205,11 +205,11 @@ class ReleaseArchiveTest {
 
   /** The start script learns of a missing quorum from the server, so this needs a real one. */
   @Test
+  @FullMatrix
   void startCommandDoesNotWaitForZooKeeperQuorum() throws Exception {
-    assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       String zooKeeper = configureEnsemble(archive);
-      String file = brokerFile(archive, 0, PortAllocator.free(), zooKeeper);
+      String file = brokerFile(archive, 0, FreePorts.free(), zooKeeper);
 
       archive.run("castellan", "start", "--zoo-cfg", "conf/zoo1.cfg", "--server-properties", file);
 
@@ -223,8 +223,8 @@ class ReleaseArchiveTest {
    * use.
    */
   @Test
+  @FullMatrix
   void threeBrokerQuickstartClusterSurvivesKilledBroker() throws Exception {
-    assumeTrue(CompatibilityMatrix.isFull(), "runs with -Pfull-matrix");
     try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
       String zooKeeper = configureEnsemble(archive);
       for (int id = 1; id <= 3; id++) {
@@ -233,11 +233,11 @@ class ReleaseArchiveTest {
       List<String> files = new ArrayList<>();
       List<String> brokers = new ArrayList<>();
       for (int id = 0; id < 3; id++) {
-        int port = PortAllocator.free();
+        int port = FreePorts.free();
         files.add(brokerFile(archive, id, port, zooKeeper, "offsets.topic.replication.factor=3"));
         brokers.add("127.0.0.1:" + port);
         archive.run("kafka-server-start.sh", "-daemon", files.get(id));
-        Await.until("broker " + id, Await.scaledTimeout(60), ReadinessProbe.kafka(port)::isReady);
+        Await.until("broker " + id, Duration.ofSeconds(60), ReadinessProbe.kafka(port)::isReady);
       }
       String bootstrap = String.join(",", brokers);
       String ids = archive.run("zkCli.sh", "-server", zooKeeper, "ls", "/brokers/ids");
@@ -268,12 +268,11 @@ class ReleaseArchiveTest {
   private String configureEnsemble(UnpackedReleaseArchive archive) throws IOException {
     List<String> servers = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
-      servers.add(
-          "server.%d=127.0.0.1:%d:%d".formatted(id, PortAllocator.free(), PortAllocator.free()));
+      servers.add("server.%d=127.0.0.1:%d:%d".formatted(id, FreePorts.free(), FreePorts.free()));
     }
     List<String> addresses = new ArrayList<>();
     for (int id = 1; id <= 3; id++) {
-      int port = PortAllocator.free();
+      int port = FreePorts.free();
       Path data = Files.createDirectory(directory.resolve("zookeeper" + id));
       Files.writeString(data.resolve("myid"), id + "\n");
       List<String> lines = new ArrayList<>(servers);

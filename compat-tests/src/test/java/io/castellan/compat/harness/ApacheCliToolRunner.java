@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.Await;
 import java.io.BufferedInputStream;
 import java.io.BufferedOutputStream;
 import java.io.DataInputStream;

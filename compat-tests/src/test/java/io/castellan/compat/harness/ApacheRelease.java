@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;

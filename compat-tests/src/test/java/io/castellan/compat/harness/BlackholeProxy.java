@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.ConnectException;
@@ -53,7 +54,7 @@ public final class BlackholeProxy implements AutoCloseable {
     this.targetPort = targetPort;
     this.trafficListeners = trafficListeners;
     try {
-      this.listener = new ServerSocket(PortAllocator.free(), 50, InetAddress.getLoopbackAddress());
+      this.listener = new ServerSocket(FreePorts.free(), 50, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -157,7 +158,7 @@ public final class CastellanProcessLauncher {
   public static ServerProcess combinedUnder(
       List<String> wrapper, Path directory, int kafkaPort, List<String> lines) {
     List<String> arguments = new ArrayList<>(List.of("run"));
-    arguments.addAll(writeConfigs(directory, PortAllocator.free(), kafkaPort, lines));
+    arguments.addAll(writeConfigs(directory, FreePorts.free(), kafkaPort, lines));
     List<String> command = new ArrayList<>(wrapper);
     command.addAll(
         JavaCommandBuilder.command(

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +24,7 @@ class CompatibilityHarnessSelfTest {
 
   @Test
   void toolsThatShareOneJvmDoNotReceiveEachOthersOutput(@TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess server =
             ApacheServerLauncher.zooKeeper(ApacheRelease.ZOOKEEPER_3_6_3, directory, port);
         ApacheCliToolRunner tools = new ApacheCliToolRunner(ApacheRelease.ZOOKEEPER_3_4_14)) {
@@ -58,8 +60,8 @@ class CompatibilityHarnessSelfTest {
 
   @Test
   void runsToolShutdownHooksOnExit(@TempDir Path directory) {
-    int port = PortAllocator.free();
-    int zooKeeperPort = PortAllocator.free();
+    int port = FreePorts.free();
+    int zooKeeperPort = FreePorts.free();
     try (ServerProcess zooKeeper =
             ApacheServerLauncher.zooKeeper(
                 ApacheRelease.ZOOKEEPER_3_6_3, directory, zooKeeperPort);
@@ -97,7 +99,7 @@ class CompatibilityHarnessSelfTest {
 
   @Test
   void startFailureIncludesServerOutput(@TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     IllegalStateException e =
         assertThrows(
             IllegalStateException.class,

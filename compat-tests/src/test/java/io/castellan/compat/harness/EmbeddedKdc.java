@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,7 +23,7 @@ public final class EmbeddedKdc implements AutoCloseable {
    */
   public EmbeddedKdc(Path directory) throws KrbException, IOException {
     this.directory = directory;
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     server.setKdcRealm(REALM);
     server.setKdcHost("127.0.0.1");
     server.setAllowUdp(false);

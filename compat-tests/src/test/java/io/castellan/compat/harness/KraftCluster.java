@@ -3,6 +3,8 @@ package io.castellan.compat.harness;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -120,7 +122,7 @@ public final class KraftCluster implements AutoCloseable {
 
   /** Gives a node a further listener, and returns its port. */
   public int addListener(int id, String name) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     node(id).extraListeners.add(name + "://127.0.0.1:" + port);
     return port;
   }
@@ -454,8 +456,8 @@ public final class KraftCluster implements AutoCloseable {
   private static final class Node {
     final int id;
     final Roles roles;
-    final int port = PortAllocator.free();
-    final int controllerPort = PortAllocator.free();
+    final int port = FreePorts.free();
+    final int controllerPort = FreePorts.free();
     final Uuid directoryId = Uuid.randomUuid();
     final List<String> config = new ArrayList<>();
     final List<String> extraListeners = new ArrayList<>();

@@ -3,6 +3,8 @@ package io.castellan.compat.harness;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -83,8 +85,8 @@ public record ReleasedCastellanBuild(String commit) {
    * test.
    */
   public SingleBrokerClusterProcesses start(Path directory, List<String> brokerLines) {
-    int zooKeeperPort = PortAllocator.free();
-    int kafkaPort = PortAllocator.free();
+    int zooKeeperPort = FreePorts.free();
+    int kafkaPort = FreePorts.free();
     ServerProcess process =
         start(
             directory,

@@ -2,6 +2,7 @@ package io.castellan.compat.harness;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import io.castellan.testing.FreePorts;
 import java.io.BufferedInputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -69,7 +70,7 @@ public final class S3FaultProxy implements AutoCloseable {
     this.targetPort = targetPort;
     this.random = new Random(seed);
     try {
-      listener = new ServerSocket(PortAllocator.free(), 200, InetAddress.getLoopbackAddress());
+      listener = new ServerSocket(FreePorts.free(), 200, InetAddress.getLoopbackAddress());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,9 +1,10 @@
 package io.castellan.compat.harness;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -79,9 +80,7 @@ public final class SeaweedServer implements AutoCloseable {
 
   /** Starts the server, or skips the test if SeaweedFS is not installed. */
   public static SeaweedServer start(Path directory) {
-    String missing = "SeaweedFS is not installed (conda-forge: seaweedfs)";
-    assertTrue(isInstalled() || !"all".equals(System.getProperty("castellan.libraries")), missing);
-    assumeTrue(isInstalled(), missing);
+    ThirdParty.require(isInstalled(), "SeaweedFS is not installed (conda-forge: seaweedfs)");
     try {
       return new SeaweedServer(directory.toAbsolutePath());
     } catch (IOException e) {
@@ -95,7 +94,7 @@ public final class SeaweedServer implements AutoCloseable {
   }
 
   private int allocate(String name) {
-    return ports.computeIfAbsent(name, unused -> PortAllocator.free());
+    return ports.computeIfAbsent(name, unused -> FreePorts.free());
   }
 
   /** The S3 port opens before a volume server has registered. */

@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

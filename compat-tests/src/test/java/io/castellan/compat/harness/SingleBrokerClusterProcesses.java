@@ -1,5 +1,6 @@
 package io.castellan.compat.harness;
 
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -73,8 +74,8 @@ public record SingleBrokerClusterProcesses(
       List<String> zooKeeperJvm,
       List<String> kafkaJvm,
       Executor zooKeeperStarter) {
-    int zooKeeperPort = PortAllocator.free();
-    int kafkaPort = PortAllocator.free();
+    int zooKeeperPort = FreePorts.free();
+    int kafkaPort = FreePorts.free();
     if (MetadataMode.isKraft()) {
       Path properties =
           ApacheServerLauncher.serverProperties(
@@ -126,8 +127,8 @@ public record SingleBrokerClusterProcesses(
    */
   public static SingleBrokerClusterProcesses kraft(
       ApacheRelease release, Path directory, List<String> jvm) {
-    int kafkaPort = PortAllocator.free();
-    int controllerPort = PortAllocator.free();
+    int kafkaPort = FreePorts.free();
+    int controllerPort = FreePorts.free();
     ServerProcess process =
         ApacheServerLauncher.kraft(
             release, subdirectory(directory, "kafka"), kafkaPort, controllerPort, jvm);
@@ -151,8 +152,8 @@ public record SingleBrokerClusterProcesses(
       return startApache(
           ApacheRelease.KAFKA_3_4_1, directory, brokerLines, jvm, jvm, Runnable::run);
     }
-    int zooKeeperPort = PortAllocator.free();
-    int kafkaPort = PortAllocator.free();
+    int zooKeeperPort = FreePorts.free();
+    int kafkaPort = FreePorts.free();
     ServerProcess process =
         CastellanProcessLauncher.combined(directory, zooKeeperPort, kafkaPort, brokerLines, jvm);
     return new SingleBrokerClusterProcesses(

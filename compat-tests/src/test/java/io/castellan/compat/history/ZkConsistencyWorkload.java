@@ -1,10 +1,10 @@
 package io.castellan.compat.history;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.ReconnectingZkSession;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import org.apache.kafka.common.serialization.LongSerializer;
  * at the offset that the broker returned, in order and without duplicates.
  */
 public final class AckedRecordDurabilityVerifier implements AutoCloseable {
-  private static final Duration READ_TIMEOUT = Await.scaledTimeout(60);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(60);
 
   private final String bootstrap;
   private final String topic;

@@ -1,12 +1,12 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;

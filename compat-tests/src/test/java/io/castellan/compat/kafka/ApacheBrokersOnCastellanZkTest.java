@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -37,7 +37,7 @@ class ApacheBrokersOnCastellanZkTest {
       names = {"KAFKA_2_7_2", "KAFKA_3_9_2"})
   void apacheBrokersSurviveControllerFailuresAndRestarts(
       ApacheRelease release, @TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
         TwoBrokerApacheKafkaCluster pair =
             new TwoBrokerApacheKafkaCluster(release, directory, "127.0.0.1:" + port)) {

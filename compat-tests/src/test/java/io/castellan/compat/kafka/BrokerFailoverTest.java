@@ -2,11 +2,11 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.MetadataMode;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -71,7 +71,7 @@ class BrokerFailoverTest {
   void losesNoAcknowledgedRecords(ClusterLayout layout, @TempDir Path directory) {
     long seed = Long.getLong("castellan.seed", System.nanoTime());
     Random random = new Random(seed);
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =

@@ -2,14 +2,13 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -61,8 +60,8 @@ class BrokerMetricsParityTest {
               ".*/offset-commit-count"));
 
   @Test
+  @FullMatrix
   void countersEqualApacheKafkasAfterTheSameWorkload(@TempDir Path dir) throws Exception {
-    assumeTrue(CompatibilityMatrix.isFull(), "runs only with -Pfull-matrix");
     try (SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.apache(
                 ApacheRelease.KAFKA_3_9_2, dir.resolve("apache"), BROKER_CONFIG);

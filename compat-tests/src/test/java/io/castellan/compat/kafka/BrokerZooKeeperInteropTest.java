@@ -8,10 +8,10 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -25,8 +25,8 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ProcessLeakCheck.class)
 @ZooKeeperOnly
 class BrokerZooKeeperInteropTest {
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int kafkaPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
   private final String connect = "127.0.0.1:" + zooKeeperPort;
 
   @Test

@@ -1,6 +1,5 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
@@ -8,6 +7,7 @@ import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.kafka.protocol.message.LeaveGroup.Request.MemberIdentity;
 import io.castellan.kafka.protocol.message.OffsetFetch;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

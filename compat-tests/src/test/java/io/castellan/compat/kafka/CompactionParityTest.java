@@ -10,12 +10,12 @@ import io.castellan.compat.client.RecordPrintingConsumer;
 import io.castellan.compat.client.SampleRecordProducer;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -30,7 +30,6 @@ import org.apache.kafka.common.record.internal.FileRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -111,9 +110,9 @@ class CompactionParityTest {
   @ParameterizedTest
   @ValueSource(strings = {"0.9.0", "0.10.2"})
   @ZooKeeperOnly
+  @FullMatrix
   void compactionOfOldMessageFormatMatchesApacheKafka(String format, @TempDir Path root)
       throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     BiFunction<Path, List<String>, SingleBrokerClusterProcesses> oldFormatBroker =
         (path, lines) -> {
           List<String> all = new ArrayList<>(lines);

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -30,12 +30,12 @@ import org.junit.jupiter.api.io.TempDir;
 @FullMatrix
 class ConnectConsoleTest {
   private final HttpClient http = HttpClient.newHttpClient();
-  private final int consolePort = PortAllocator.free();
+  private final int consolePort = FreePorts.free();
 
   @Test
   void failedTaskIsShownRestartedPausedAndResumed(@TempDir Path directory) throws Exception {
-    int kafkaPort = PortAllocator.free();
-    int workerPort = PortAllocator.free();
+    int kafkaPort = FreePorts.free();
+    int workerPort = FreePorts.free();
     List<String> lines =
         List.of(
             "castellan.console.listener=127.0.0.1:" + consolePort,

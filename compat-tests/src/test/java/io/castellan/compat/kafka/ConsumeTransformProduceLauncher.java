@@ -5,6 +5,7 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -38,7 +39,7 @@ interface ConsumeTransformProduceLauncher {
         ExternalProgramRunner.firstThatRuns(
                 "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !python.isEmpty(), "no librdkafka for Python (Debian: python3-confluent-kafka)");
     String script = ExternalProgramRunner.script("copy_in_transactions.py");
     return (arguments, directory) -> {

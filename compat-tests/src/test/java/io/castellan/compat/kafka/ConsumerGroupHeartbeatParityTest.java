@@ -1,9 +1,7 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
@@ -19,11 +17,12 @@ import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.TxnOffsetCommit;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -36,8 +35,8 @@ class ConsumerGroupHeartbeatParityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
+  @FullMatrix
   void responsesMatchApacheKafka44() throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempServerDirectories workspace = new TempServerDirectories("heartbeats");
         SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.kraft(

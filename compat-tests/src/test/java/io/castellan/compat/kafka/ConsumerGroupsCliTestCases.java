@@ -5,7 +5,7 @@ import static io.castellan.compat.harness.ApacheCliTool.CONSUMER_GROUPS;
 import static io.castellan.compat.harness.ApacheCliTool.TOPICS;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

@@ -5,13 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -62,7 +62,7 @@ class ConsumerOffsetsTopicCompatTest {
   @MethodSource("releases")
   void groupsOfEveryTypeResumeFromCommittedOffsets(ApacheRelease release, @TempDir Path directory)
       throws IOException {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =

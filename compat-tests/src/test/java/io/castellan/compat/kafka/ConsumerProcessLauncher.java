@@ -5,6 +5,7 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.libraries.ExternalProgramRunner;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -69,8 +70,7 @@ final class ConsumerProcessLauncher implements AutoCloseable {
         ExternalProgramRunner.firstThatRuns(
                 "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    if (!ExternalProgramRunner.checkInstalled(
-        !python.isEmpty(), "no librdkafka (Debian: python3-confluent-kafka)")) {
+    if (!ThirdParty.check(!python.isEmpty(), "no librdkafka (Debian: python3-confluent-kafka)")) {
       return false;
     }
     Path output = directory.resolve(name + ".out");

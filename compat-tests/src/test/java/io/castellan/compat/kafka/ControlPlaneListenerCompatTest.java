@@ -10,15 +10,15 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KafkaRequestRecorder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.ApiKey;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -157,7 +157,7 @@ class ControlPlaneListenerCompatTest {
   @MethodSource("layouts")
   void controllerTrafficUsesOnlyControlPlaneListener(
       ClusterLayout layout, @TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     List<ReceivedRequests> received =
         List.of(new ReceivedRequests(), new ReceivedRequests(), new ReceivedRequests());
     try (ServerProcess zooKeeper =
@@ -222,8 +222,8 @@ class ControlPlaneListenerCompatTest {
    */
   private static String[] listeners(
       ListenerSetup setup, int clientPort, ReceivedRequests received) {
-    int interBrokerPort = PortAllocator.free();
-    int controlPort = PortAllocator.free();
+    int interBrokerPort = FreePorts.free();
+    int controlPort = FreePorts.free();
     String listeners =
         "CLIENTS://127.0.0.1:" + clientPort + ",BROKERS://127.0.0.1:" + interBrokerPort;
     String advertised =

@@ -14,10 +14,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Collections;

@@ -2,13 +2,13 @@ package io.castellan.compat.kafka;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -34,8 +34,8 @@ class CrashDuringLogMaintenanceTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String TOPIC = "t";
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int kafkaPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
   private final String bootstrap = "127.0.0.1:" + kafkaPort;
 
   @TempDir Path directory;

@@ -4,16 +4,16 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -43,7 +43,7 @@ class DynamicListenersParityTest {
   private static final List<String> BROKER_CONFIG =
       List.of("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,OUT:PLAINTEXT");
 
-  private final int zooKeeperPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
 
   /** Starts a broker, or restarts it on the same directory. */
   private interface BrokerStarter {
@@ -95,8 +95,8 @@ class DynamicListenersParityTest {
   @SuppressWarnings("try")
   private String runScenario(ApacheCliToolRunner tools, String name, BrokerStarter starter) {
     Path directory = WORKSPACE.directory(name);
-    int port = PortAllocator.free();
-    int addedPort = PortAllocator.free();
+    int port = FreePorts.free();
+    int addedPort = FreePorts.free();
     String connect = "127.0.0.1:" + zooKeeperPort + "/" + name;
     String originalListener = "PLAINTEXT://127.0.0.1:" + port;
     String bothListeners = originalListener + ",OUT://127.0.0.1:" + addedPort;

@@ -3,8 +3,8 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

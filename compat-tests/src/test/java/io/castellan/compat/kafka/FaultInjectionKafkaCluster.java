@@ -4,8 +4,8 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.MetadataMode;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -43,7 +43,7 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
           "inter.broker.listener.name=BROKERS");
 
   private final Path directory;
-  private final int zooKeeperPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
   private final MixedApacheCastellanKafkaCluster cluster;
   private final List<Integer> ports = new ArrayList<>();
   private final List<BlackholeProxy> interBrokerProxies = new ArrayList<>();
@@ -59,7 +59,7 @@ final class FaultInjectionKafkaCluster implements AutoCloseable {
             directory, "127.0.0.1:" + zooKeeperPort, BROKER_CONFIG, ApacheRelease.KAFKA_3_4_1);
     startZooKeeper();
     for (int id = 0; id < BROKERS; id++) {
-      ports.add(PortAllocator.free());
+      ports.add(FreePorts.free());
       interBrokerProxies.add(new BlackholeProxy(ports.get(id)));
       zooKeeperProxies.add(new BlackholeProxy(zooKeeperPort));
       start(id);

@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class FinalizedFeatureCompatTest {
   @MethodSource("releases")
   void transactionVersion2CannotBeEnabledWhileApacheBrokerIsInCluster(
       ApacheRelease release, @TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =

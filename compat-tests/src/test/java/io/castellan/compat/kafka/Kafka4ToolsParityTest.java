@@ -1,11 +1,11 @@
 package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FullMatrix;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,8 +1,8 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

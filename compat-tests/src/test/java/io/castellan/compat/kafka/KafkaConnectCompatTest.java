@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,8 +35,8 @@ class KafkaConnectCompatTest {
   private static final String TOPIC = "lines";
   private static final int LINES_PER_WRITE = 2_000;
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int port = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int port = FreePorts.free();
   private final String bootstrap = "127.0.0.1:" + port;
   private Path directory = Path.of("");
   private Path sourceFile = Path.of("");

@@ -2,9 +2,9 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -73,7 +73,7 @@ final class KafkaConnectTestCluster implements AutoCloseable {
 
   /** Starts a new worker and returns its port, which identifies it. */
   int start() {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     start(port);
     return port;
   }
@@ -102,7 +102,7 @@ final class KafkaConnectTestCluster implements AutoCloseable {
       String bootstrap,
       Path directory,
       List<Map<String, String>> connectors) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     List<String> config = baseConfig(bootstrap, port);
     config.add("offset.storage.file.filename=" + directory.resolve("offsets"));
     List<String> files = new ArrayList<>();

@@ -11,19 +11,18 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BiFunction;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -122,9 +121,9 @@ class KafkaDataDirCompatTest {
    */
   @ParameterizedTest
   @CsvSource({"0.9.0, false", "0.9.0, true", "0.10.2, false", "0.10.2, true"})
+  @FullMatrix
   void castellanAndApacheReadEachOthersOldFormatLogsInEveryCompressionCodec(
       String format, boolean killed, @TempDir Path directory) {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     List<String> old = new ArrayList<>(BROKER_CONFIG);
     old.add("log.message.format.version=" + format);
     BiFunction<Path, List<String>, SingleBrokerClusterProcesses> apache =
@@ -222,7 +221,7 @@ class KafkaDataDirCompatTest {
   private static void kill(SingleBrokerClusterProcesses servers, Path directory) {
     servers.kafka().kill();
     servers.zooKeeper().kill();
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper =
         CastellanProcessLauncher.zooKeeper(
             directory.resolve("zookeeper"), port, "minSessionTimeout=1000")) {

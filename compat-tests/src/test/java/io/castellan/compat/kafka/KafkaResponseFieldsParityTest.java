@@ -4,13 +4,14 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.ApiVersions;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.HashMap;
@@ -19,7 +20,6 @@ import java.util.Map;
 import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -100,8 +100,8 @@ class KafkaResponseFieldsParityTest {
    * that release no longer supports them.
    */
   @Test
+  @FullMatrix
   void responsesMatchApacheKafka44() throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempServerDirectories newest = new TempServerDirectories("fields-4.4");
         SingleBrokerClusterProcesses kraft =
             SingleBrokerClusterProcesses.kraft(

@@ -2,10 +2,10 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -36,7 +36,7 @@ class KafkaRollingMigrationTest {
 
   @Test
   void rollingMigrationAndRollbackNeitherLoseNorDuplicateRecords(@TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
         MixedApacheCastellanKafkaCluster cluster =
             new MixedApacheCastellanKafkaCluster(

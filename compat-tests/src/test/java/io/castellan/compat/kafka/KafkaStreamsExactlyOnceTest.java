@@ -7,10 +7,10 @@ import io.castellan.compat.client.WordCountTopicPrinter;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -81,8 +81,8 @@ class KafkaStreamsExactlyOnceTest {
         : List.of(Application.of(ApacheRelease.STREAMS_3_4_1, exactlyOnce));
   }
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int port = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int port = FreePorts.free();
   private final String bootstrap = "127.0.0.1:" + port;
 
   @ParameterizedTest

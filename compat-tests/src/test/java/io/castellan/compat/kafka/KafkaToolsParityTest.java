@@ -2,12 +2,12 @@ package io.castellan.compat.kafka;
 
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTranscripts;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.MetadataMode;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -49,7 +49,7 @@ class KafkaToolsParityTest {
   @MethodSource("io.castellan.compat.harness.ApacheRelease#kafka")
   void toolOutputMatchesApacheKafka(ApacheRelease release) throws Exception {
     try (ApacheCliToolRunner tools = new ApacheCliToolRunner(release)) {
-      ApacheTranscripts.assertMatch(
+      Recordings.assertMatch(
           "tools of " + release,
           "$ ",
           () -> transcript(tools, "apache", KafkaToolsParityTest::startApache),

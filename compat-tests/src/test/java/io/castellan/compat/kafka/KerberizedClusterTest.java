@@ -7,16 +7,16 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.EmbeddedKdc;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -53,7 +53,7 @@ class KerberizedClusterTest {
         "super.users=User:kafka;User:ANONYMOUS;User:alice");
   }
 
-  private static final int[] SASL_PORTS = {PortAllocator.free(), PortAllocator.free()};
+  private static final int[] SASL_PORTS = {FreePorts.free(), FreePorts.free()};
 
   private static int saslPort(int id) {
     return SASL_PORTS[id];
@@ -76,10 +76,10 @@ class KerberizedClusterTest {
       List<String> options = List.of(kdc.jvmOption(), "-Djava.security.auth.login.config=" + jaas);
       List<String> jvm = new ArrayList<>(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
       jvm.addAll(options);
-      int zooKeeperPort = PortAllocator.free();
+      int zooKeeperPort = FreePorts.free();
       String connect = "localhost:" + zooKeeperPort;
-      int castellanPort = PortAllocator.free();
-      int apachePort = PortAllocator.free();
+      int castellanPort = FreePorts.free();
+      int apachePort = FreePorts.free();
       try (ServerProcess zooKeeper =
               ApacheServerLauncher.zooKeeper(
                   ApacheRelease.ZOOKEEPER_3_9_6,

@@ -14,17 +14,17 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.CreateAcls;
 import io.castellan.kafka.protocol.message.DeleteAcls;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -68,7 +68,7 @@ class KraftBrokerCompatTest {
           .add(Roles.CONTROLLER, 1)
           .add(Roles.BROKER, CASTELLAN);
   private final List<Path> logDirs = List.of(workspace.directory("a"), workspace.directory("b"));
-  private final int amqpPort = PortAllocator.free();
+  private final int amqpPort = FreePorts.free();
   private final Admin admin = cluster.admin();
   private final ApacheCliToolRunner tools =
       new ApacheCliToolRunner(ApacheRelease.TOOLS_4_4_0).withSharedClassLoader();
@@ -98,7 +98,7 @@ class KraftBrokerCompatTest {
             List.of(
                 "listeners.tcp.1 = 127.0.0.1:" + amqpPort,
                 "castellan.default_ip = 127.0.0.1",
-                "distribution.listener.port_range.min = " + PortAllocator.free(),
+                "distribution.listener.port_range.min = " + FreePorts.free(),
                 "management.tcp.port = 0"));
     cluster.configure(
         CASTELLAN,

@@ -4,13 +4,13 @@ import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
 
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.ApacheTranscripts;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.compat.harness.Recordings;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ class KraftControllerParityTest {
   void outcomesMatchApacheKafka(
       KraftServer controller, KraftServer brokers, @TempDir Path directory) throws Exception {
     CompatibilityMatrix.sample(controller == brokers);
-    ApacheTranscripts.assertMatch(
+    Recordings.assertMatch(
         "admin requests to " + controller,
         "? ",
         () -> onApache(directory),

@@ -3,14 +3,14 @@ package io.castellan.compat.kafka;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,19 +3,17 @@ package io.castellan.compat.kafka;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
 import org.apache.kafka.clients.admin.Admin;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,13 +22,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that Apache Kafka runs on the directories that Castellan formats. */
 @ExtendWith(ProcessLeakCheck.class)
+@FullMatrix
 class KraftFormatTest {
   @TempDir Path directory;
-
-  @BeforeEach
-  void requireFullMatrix() {
-    assumeTrue(CompatibilityMatrix.isFull());
-  }
 
   @ParameterizedTest
   @CsvSource({

@@ -10,14 +10,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.io.Reader;
 import java.io.UncheckedIOException;
@@ -47,7 +47,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class KraftQuorumCompatTest {
   private static final ApacheCliToolRunner TOOLS =
       new ApacheCliToolRunner(ApacheRelease.TOOLS_4_4_0).withSharedClassLoader();
-  private static final Duration TIMEOUT = Await.scaledTimeout(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int BROKER = 9;
 
   /** Enough for a snapshot of more than 1 MiB, which is fetched in several parts. */

@@ -4,14 +4,14 @@ import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
 import static io.castellan.compat.harness.KraftServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class KraftQuorumSecurityTest {
-  private static final Duration TIMEOUT = Await.scaledTimeout(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @ParameterizedTest
   @ValueSource(strings = {"SSL", "SASL_SSL"})

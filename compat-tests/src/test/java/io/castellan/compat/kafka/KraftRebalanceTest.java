@@ -3,7 +3,6 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KraftCluster;
@@ -11,6 +10,7 @@ import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -3,15 +3,14 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.slf4j.Logger;
@@ -36,8 +35,8 @@ class LargeConsumerGroupParityTest {
   private record Durations(Duration initialJoin, Duration rebalance) {}
 
   @Test
+  @FullMatrix
   void assignsThousandMembersAtLeastAsFastAsApacheKafka() throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempServerDirectories workspace = new TempServerDirectories("crowd")) {
       Durations castellan;
       Durations apache;

@@ -6,7 +6,7 @@ import static io.castellan.compat.harness.ApacheCliTool.TOPICS;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

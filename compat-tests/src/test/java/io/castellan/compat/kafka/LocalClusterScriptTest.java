@@ -3,21 +3,20 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.rabbitmq.client.Address;
 import com.rabbitmq.client.Channel;
 import com.rabbitmq.client.Connection;
 import com.rabbitmq.client.ConnectionFactory;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -60,7 +59,7 @@ class LocalClusterScriptTest {
 
   @Test
   void clusterKeepsRecordsAcrossRestart(@TempDir Path directory) throws Exception {
-    int offset = PortAllocator.offset(PORTS);
+    int offset = FreePorts.offset(PORTS);
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
     String bootstrap =
         IntStream.range(BROKER + offset, BROKER + offset + 3)
@@ -90,9 +89,9 @@ class LocalClusterScriptTest {
   }
 
   @Test
+  @FullMatrix
   void kraftClusterFoundsItsQuorumAndServesClients(@TempDir Path directory) throws Exception {
-    assumeTrue(CompatibilityMatrix.isFull());
-    int offset = PortAllocator.offset(BROKER, 9093, 9094, 9192, 9193, 9194);
+    int offset = FreePorts.offset(BROKER, 9093, 9094, 9192, 9193, 9194);
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
     try (ScriptProcess servers =
         new ScriptProcess(installation, directory, "cluster", offset, "--kraft")) {
@@ -112,7 +111,7 @@ class LocalClusterScriptTest {
   @Test
   void clusterWithAmqpSharesItsQueues(@TempDir Path directory) throws Exception {
     int offset =
-        PortAllocator.offset(
+        FreePorts.offset(
             IntStream.concat(IntStream.of(PORTS), IntStream.of(5672, 5673, 5674)).toArray());
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
     // The management ports would lie outside the range that this JVM may use.
@@ -153,7 +152,7 @@ class LocalClusterScriptTest {
 
   @Test
   void ensembleKeepsZnodesAcrossRestart(@TempDir Path directory) throws Exception {
-    int offset = PortAllocator.offset(PORTS);
+    int offset = FreePorts.offset(PORTS);
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "ensemble", offset)) {
       servers.await(ReadinessProbe.zooKeeper(ZOOKEEPER + offset)::isReady);
@@ -169,7 +168,7 @@ class LocalClusterScriptTest {
 
   @Test
   void killedServerStartsAgainWithThePrintedCommand(@TempDir Path directory) throws Exception {
-    int offset = PortAllocator.offset(PORTS);
+    int offset = FreePorts.offset(PORTS);
     BinScriptsFixture installation = BinScriptsFixture.create(directory);
     try (ScriptProcess servers = new ScriptProcess(installation, directory, "ensemble", offset)) {
       String pid = servers.awaitOutput("(?s)server 2: pid (\\d+).*all servers are ready");

@@ -3,14 +3,14 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -32,9 +32,9 @@ class MetadataAfterBrokerRestartTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int PARTITIONS = 100;
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int controllerPort = PortAllocator.free();
-  private final int port = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int controllerPort = FreePorts.free();
+  private final int port = FreePorts.free();
   @TempDir private Path directory;
 
   /**

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +29,7 @@ class MisconfiguredBrokerTest {
 
   @Test
   void misconfiguredBrokerExitsWithExplanation(@TempDir Path directory) throws IOException {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     String connect = "127.0.0.1:" + port;
     try (ServerProcess zooKeeper = CastellanProcessLauncher.zooKeeper(directory, port);
         MixedApacheCastellanKafkaCluster cluster =
@@ -44,7 +44,7 @@ class MisconfiguredBrokerTest {
           () ->
               CastellanProcessLauncher.kafka(
                   duplicateIdDirectory,
-                  PortAllocator.free(),
+                  FreePorts.free(),
                   connect,
                   "broker.id=0",
                   // a short session timeout limits how long the new broker waits for the duplicate

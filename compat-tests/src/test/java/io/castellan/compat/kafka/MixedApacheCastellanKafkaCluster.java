@@ -7,13 +7,13 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -131,7 +131,7 @@ final class MixedApacheCastellanKafkaCluster implements AutoCloseable {
   }
 
   int port(int id) {
-    return ports.computeIfAbsent(id, unused -> PortAllocator.free());
+    return ports.computeIfAbsent(id, unused -> FreePorts.free());
   }
 
   /** Returns the bootstrap servers of all brokers that have been started. */

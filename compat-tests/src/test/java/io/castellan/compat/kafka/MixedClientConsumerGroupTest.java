@@ -8,13 +8,13 @@ import io.castellan.compat.client.AllPartitionsProducer;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -146,8 +146,8 @@ class MixedClientConsumerGroupTest {
    */
   private final class GroupFixture implements AutoCloseable {
     private final int partitions;
-    private final int zooKeeperPort = PortAllocator.free();
-    private final int kafkaPort = PortAllocator.free();
+    private final int zooKeeperPort = FreePorts.free();
+    private final int kafkaPort = FreePorts.free();
     private final ServerProcess zooKeeper;
     private ServerProcess broker;
     private final ConsumerProcessLauncher consumers;

@@ -4,13 +4,13 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -88,7 +88,7 @@ class MixedClusterBrokerFailoverTest {
   @MethodSource("layouts")
   void mixedCastellanAndApacheClusterLosesNoRecordsWhenBrokersFailOver(
       ClusterLayout layout, @TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =

@@ -1,7 +1,7 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.IntStream;

@@ -1,6 +1,5 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.AddPartitionsToTxn;
@@ -12,6 +11,7 @@ import io.castellan.kafka.protocol.message.ListOffsets;
 import io.castellan.kafka.protocol.message.OffsetForLeaderEpoch;
 import io.castellan.kafka.protocol.message.Produce;
 import io.castellan.kafka.protocol.record.RecordBatchBuilder;
+import io.castellan.testing.Await;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;

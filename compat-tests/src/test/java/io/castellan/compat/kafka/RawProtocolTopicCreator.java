@@ -1,11 +1,11 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.Fetch;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

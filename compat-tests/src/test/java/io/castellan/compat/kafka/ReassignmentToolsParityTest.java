@@ -5,12 +5,12 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.FullMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -47,7 +47,7 @@ class ReassignmentToolsParityTest {
 
   private static String runScenario(boolean useApache) {
     StringBuilder transcripts = new StringBuilder();
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     String connect = "127.0.0.1:" + port;
     try (TempServerDirectories workspace = new TempServerDirectories("replicas");
         ServerProcess zooKeeper =

@@ -1,11 +1,11 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat;
 import io.castellan.kafka.protocol.message.ConsumerGroupHeartbeat.Request.TopicPartitions;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -66,7 +66,7 @@ class ReplicaInApacheClusterTest {
     ApacheRelease apacheRelease = apacheBrokers.release;
     List<String> brokerConfig = new ArrayList<>(BROKER_CONFIG);
     brokerConfig.add("inter.broker.protocol.version=" + apacheBrokers.protocol);
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(directory, port, "minSessionTimeout=1000");
         MixedApacheCastellanKafkaCluster cluster =

@@ -8,16 +8,16 @@ import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -52,7 +52,7 @@ class SaslSslMixedClusterTest {
   private static List<String> brokerConfig(
       int id, int port, SelfSignedKeyStore certificate, Path trust) {
     String listeners =
-        "PLAINTEXT://127.0.0.1:" + port + ",SASL_SSL://127.0.0.1:" + PortAllocator.free();
+        "PLAINTEXT://127.0.0.1:" + port + ",SASL_SSL://127.0.0.1:" + FreePorts.free();
     List<String> lines = new ArrayList<>();
     lines.add("broker.id=" + id);
     lines.add("listeners=" + listeners);
@@ -81,14 +81,14 @@ class SaslSslMixedClusterTest {
   void castellanAndApacheBrokersReplicateOverSaslSsl(@TempDir Path directory) throws IOException {
     SelfSignedKeyStore certificate = SelfSignedKeyStore.generate(directory, "member");
     Path trust = SelfSignedKeyStore.writeTrustStore(directory.resolve("trust.p12"), certificate);
-    int zooKeeperTlsPort = PortAllocator.free();
-    int castellanPort = PortAllocator.free();
-    int apachePort = PortAllocator.free();
+    int zooKeeperTlsPort = FreePorts.free();
+    int castellanPort = FreePorts.free();
+    int apachePort = FreePorts.free();
     String connect = "localhost:" + zooKeeperTlsPort;
     try (ServerProcess zooKeeper =
             CastellanProcessLauncher.zooKeeper(
                 Files.createDirectory(directory.resolve("zk")),
-                PortAllocator.free(),
+                FreePorts.free(),
                 "secureClientPort=" + zooKeeperTlsPort,
                 "ssl.keyStore.location=" + certificate.keys(),
                 "ssl.keyStore.password=" + SelfSignedKeyStore.PASSWORD,

@@ -6,13 +6,13 @@ import io.castellan.compat.client.SchemaRegistryLikeClient;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -45,8 +45,8 @@ class SchemaRegistryWorkloadTest {
           "log.cleaner.min.cleanable.ratio=0",
           "log.cleaner.backoff.ms=100");
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int kafkaPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
   private final String bootstrap = "127.0.0.1:" + kafkaPort;
   private final List<ServerProcess> writers = new ArrayList<>();
 

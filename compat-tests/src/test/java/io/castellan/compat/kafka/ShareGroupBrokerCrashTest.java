@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.client.ShareConsumerFailoverVerifier;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -24,8 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ProcessLeakCheck.class)
 class ShareGroupBrokerCrashTest {
   private static final String RECORDS = "3000";
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int port = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int port = FreePorts.free();
 
   @Test
   void shareGroupResumesAfterBrokerCrash(@TempDir Path directory) throws Exception {

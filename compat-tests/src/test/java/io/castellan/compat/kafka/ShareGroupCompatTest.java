@@ -10,11 +10,11 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -50,11 +50,11 @@ class ShareGroupCompatTest {
 
   @Test
   void shareConsumersAndShareGroupToolsWork() throws Exception {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess server =
         CastellanProcessLauncher.combined(
             directory,
-            PortAllocator.free(),
+            FreePorts.free(),
             port,
             List.of(BROKER_CONFIG),
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
@@ -66,13 +66,13 @@ class ShareGroupCompatTest {
   @Test
   @FullMatrix
   void apacheKafkaProducesExpectedShareGroupOutput() throws Exception {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     try (ServerProcess server =
         ApacheServerLauncher.kraft(
             ApacheRelease.KAFKA_4_4_0,
             Files.createDirectory(directory.resolve("apache")),
             port,
-            PortAllocator.free(),
+            FreePorts.free(),
             JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       runScenario("127.0.0.1:" + port);
       assertTrue(server.isAlive(), server::output);

@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.client.ShareGroupDeadLetterPrinter;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;

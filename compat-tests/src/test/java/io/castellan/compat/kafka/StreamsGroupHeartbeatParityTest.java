@@ -3,9 +3,7 @@ package io.castellan.compat.kafka;
 import static io.castellan.compat.kafka.StreamsHeartbeatResponseRecorder.activeCount;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliTranscriptAssertions;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
@@ -15,10 +13,11 @@ import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Coparti
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Subtopology;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.TopicInfo;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request.Topology;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -31,8 +30,8 @@ class StreamsGroupHeartbeatParityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
+  @FullMatrix
   void responsesMatchApacheKafka44() throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempServerDirectories workspace = new TempServerDirectories("streams-heartbeats");
         SingleBrokerClusterProcesses apache =
             SingleBrokerClusterProcesses.kraft(

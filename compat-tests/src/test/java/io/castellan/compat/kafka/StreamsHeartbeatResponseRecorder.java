@@ -1,12 +1,12 @@
 package io.castellan.compat.kafka;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.Uuid;
 import io.castellan.kafka.protocol.message.Metadata;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Request;
 import io.castellan.kafka.protocol.message.StreamsGroupHeartbeat.Response;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;

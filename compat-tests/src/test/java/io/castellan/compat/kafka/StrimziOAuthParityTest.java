@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.ApacheTranscripts;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.compat.harness.Recordings;
 import io.castellan.compat.harness.ServerProcess;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -85,7 +85,7 @@ class StrimziOAuthParityTest {
   @Test
   void sameClientsAreAdmittedAsTheSamePrincipals() throws Exception {
     try (MockAuthorizationServer provider = new MockAuthorizationServer()) {
-      ApacheTranscripts.assertMatch(
+      Recordings.assertMatch(
           "strimzi-oauth", "> ", () -> run(provider, false), () -> run(provider, true));
     }
   }

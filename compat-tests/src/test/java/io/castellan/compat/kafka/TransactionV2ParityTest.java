@@ -3,8 +3,6 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
@@ -16,6 +14,8 @@ import io.castellan.kafka.protocol.message.EndTxn;
 import io.castellan.kafka.protocol.message.FindCoordinator;
 import io.castellan.kafka.protocol.message.InitProducerId;
 import io.castellan.kafka.protocol.message.ListTransactions;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.kafka.protocol.metadata.Feature;
 import io.castellan.server.Node;
@@ -23,6 +21,8 @@ import io.castellan.server.config.dynamic.StoredConfigs;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.kafka.quota.ClientQuotaType;
 import io.castellan.server.kafka.zk.data.ConfigPaths;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,7 +93,7 @@ class ValidatorParityTest {
 
   private final List<String> differences = new ArrayList<>();
   private final Map<String, String> file = new TreeMap<>();
-  private final String address = "127.0.0.1:" + PortAllocator.free();
+  private final String address = "127.0.0.1:" + FreePorts.free();
   @TempDir Path directory;
   private boolean kraft;
   private int accepted;
@@ -105,7 +105,7 @@ class ValidatorParityTest {
   @Test
   void kraftMode() throws Exception {
     kraft = true;
-    String controller = "127.0.0.1:" + PortAllocator.free();
+    String controller = "127.0.0.1:" + FreePorts.free();
     file.putAll(
         Map.of(
             "process.roles",
@@ -133,7 +133,7 @@ class ValidatorParityTest {
     file.putAll(
         Map.of(
             "zookeeper.connect",
-            "127.0.0.1:" + PortAllocator.free(),
+            "127.0.0.1:" + FreePorts.free(),
             "listeners",
             "PLAINTEXT://" + address,
             "authorizer.class.name",
@@ -243,7 +243,7 @@ class ValidatorParityTest {
           samples.add(
               Map.of(
                   "listeners",
-                  own + ",OUTSIDE://" + host + ":" + PortAllocator.free(),
+                  own + ",OUTSIDE://" + host + ":" + FreePorts.free(),
                   "listener.security.protocol.map",
                   "PLAINTEXT:PLAINTEXT,OUTSIDE:PLAINTEXT" + controller));
         }
@@ -253,7 +253,7 @@ class ValidatorParityTest {
     samples.add(
         Map.of(
             "listeners",
-            "PLAINTEXT://" + address + ",SASL_PLAINTEXT://127.0.0.1:" + PortAllocator.free(),
+            "PLAINTEXT://" + address + ",SASL_PLAINTEXT://127.0.0.1:" + FreePorts.free(),
             "sasl.enabled.mechanisms",
             "SCRAM-SHA-256"));
     samples.add(

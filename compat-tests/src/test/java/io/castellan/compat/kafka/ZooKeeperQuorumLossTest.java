@@ -3,11 +3,11 @@ package io.castellan.compat.kafka;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.ZooKeeperOnly;
 import io.castellan.compat.zk.ZkEnsembleProcesses;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

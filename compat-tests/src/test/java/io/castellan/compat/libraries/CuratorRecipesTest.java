@@ -8,10 +8,10 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ExtendWith(ProcessLeakCheck.class)
 class CuratorRecipesTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("curator");
-  private static final int PORT = PortAllocator.free();
+  private static final int PORT = FreePorts.free();
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.CURATOR_5_9_0);
 

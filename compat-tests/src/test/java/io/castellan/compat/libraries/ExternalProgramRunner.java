@@ -1,7 +1,5 @@
 package io.castellan.compat.libraries;
 
-import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.net.URISyntaxException;
@@ -20,24 +18,6 @@ public final class ExternalProgramRunner {
   private static final long BUILD_TIMEOUT_SECONDS = 600;
 
   private ExternalProgramRunner() {}
-
-  /** Skips the test if a dependency is not installed; see {@link #checkInstalled}. */
-  public static void assumeInstalled(boolean installed, String missingMessage) {
-    assumeTrue(checkInstalled(installed, missingMessage), missingMessage);
-  }
-
-  /**
-   * Returns {@code installed}, which says whether a client library or program that a test needs is
-   * present. With {@code -Dcastellan.libraries=all}, this method fails the test if {@code
-   * installed} is false, so that no test is silently skipped.
-   *
-   * @param missingMessage a message that names the dependency and how to install it
-   */
-  public static boolean checkInstalled(boolean installed, String missingMessage) {
-    boolean requireAll = System.getProperty("castellan.libraries", "").equals("all");
-    assertTrue(installed || !requireAll, missingMessage);
-    return installed;
-  }
 
   /**
    * Tries two programs in turn with the given arguments, and returns the first one that exits with

@@ -4,9 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.Writer;
@@ -24,8 +25,8 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @ExtendWith(ProcessLeakCheck.class)
 class LibrdkafkaBrokerRestartTest {
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int kafkaPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
 
   private ServerProcess start(Path directory) {
     return CastellanProcessLauncher.combined(
@@ -39,7 +40,7 @@ class LibrdkafkaBrokerRestartTest {
         ExternalProgramRunner.firstThatRuns(
                 "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !python.isEmpty(),
         "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
     ServerProcess server = start(directory);

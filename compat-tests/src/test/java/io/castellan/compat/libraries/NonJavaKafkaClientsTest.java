@@ -8,10 +8,11 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,7 +22,6 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -58,7 +58,7 @@ class NonJavaKafkaClientsTest {
         ExternalProgramRunner.firstThatRuns(
                 "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !python.isEmpty(),
         "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
     assertRoundTrip(
@@ -76,14 +76,13 @@ class NonJavaKafkaClientsTest {
     String python =
         ExternalProgramRunner.firstThatRuns("python3", "/usr/bin/python3", "-c", "import kafka")
             .orElse("");
-    ExternalProgramRunner.assumeInstalled(
-        !python.isEmpty(), "kafka-python is not installed (Debian: python3-kafka)");
+    ThirdParty.require(!python.isEmpty(), "kafka-python is not installed (Debian: python3-kafka)");
     List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
     for (String[] codec :
         new String[][] {{"snappy", "snappy"}, {"lz4", "lz4"}, {"zstd", "zstandard"}}) {
       boolean installed =
           ExternalProgramRunner.run(List.of(python, "-c", "import " + codec[1])).status() == 0;
-      if (ExternalProgramRunner.checkInstalled(
+      if (ThirdParty.check(
           installed,
           "Module " + codec[1] + " for Python is not installed (Debian: python3-" + codec[1])) {
         codecs.add(codec[0]);
@@ -98,12 +97,11 @@ class NonJavaKafkaClientsTest {
   @Test
   void kafkaJsProducesAndConsumes() throws Exception {
     String library = ExternalProgramRunner.nodeLibrary("kafkajs");
-    ExternalProgramRunner.assumeInstalled(
-        !library.isEmpty(), "kafkajs for Node.js is not installed (npm -g)");
+    ThirdParty.require(!library.isEmpty(), "kafkajs for Node.js is not installed (npm -g)");
     List<String> codecs = new ArrayList<>(List.of("none", "gzip"));
     for (String codec : List.of("snappy", "lz4")) {
       String plugin = "kafkajs-" + codec;
-      if (ExternalProgramRunner.checkInstalled(
+      if (ThirdParty.check(
           !ExternalProgramRunner.nodeLibrary(plugin).isEmpty(),
           "Plugin " + plugin + " is not installed (npm -g)")) {
         codecs.add(codec);
@@ -118,7 +116,7 @@ class NonJavaKafkaClientsTest {
   @Test
   void kafkaJsAndKcatReadACopyOfTransactions() throws Exception {
     String library = ExternalProgramRunner.nodeLibrary("kafkajs");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !library.isEmpty()
             && ExternalProgramRunner.firstThatRuns("kcat", "/usr/bin/kcat", "-V").isPresent(),
         "kafkajs (npm -g) or kcat is not installed");
@@ -168,12 +166,11 @@ class NonJavaKafkaClientsTest {
    * of what the broker supports, so each configured version is tested.
    */
   @Test
+  @FullMatrix
   void saramaProducesAndConsumesAtEachConfiguredVersion() throws Exception {
-    // Run only with -Pfull-matrix, because building the Go program is slow.
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     String program =
         ExternalProgramRunner.buildGo("sarama.go", WORKSPACE.directory("sarama")).orElse("");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !program.isEmpty(),
         "Sarama for Go is not installed (Debian: golang-go, golang-github-shopify-sarama-dev)");
     for (String version : List.of("0.8.2.0", "0.9.0.0", "0.10.0.0", "0.10.2.0")) {
@@ -192,7 +189,7 @@ class NonJavaKafkaClientsTest {
 
   @Test
   void kcatProducesConsumesAndQueriesOffsets() throws Exception {
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         ExternalProgramRunner.run(List.of("kcat", "-V")).status() == 0,
         "kcat is not installed (Debian: kcat)");
     String broker = servers.bootstrap();

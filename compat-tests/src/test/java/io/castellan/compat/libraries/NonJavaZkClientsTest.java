@@ -4,10 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(ProcessLeakCheck.class)
 class NonJavaZkClientsTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("libraries");
-  private static final int PORT = PortAllocator.free();
+  private static final int PORT = FreePorts.free();
   private static final String CONNECT = "127.0.0.1:" + PORT;
 
   private static final List<ServerProcess> SERVERS = new ArrayList<>();
@@ -44,7 +45,7 @@ class NonJavaZkClientsTest {
     String python =
         ExternalProgramRunner.firstThatRuns("python3", "/usr/bin/python3", "-c", "import kazoo")
             .orElse("");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !python.isEmpty(), "kazoo for Python is not installed (Debian: python3-kazoo)");
     ExternalProgramRunner.ProgramResult run =
         ExternalProgramRunner.run(
@@ -56,7 +57,7 @@ class NonJavaZkClientsTest {
   @Test
   void nodeJsZooKeeperClientScriptPassesAgainstCastellan() throws Exception {
     String library = ExternalProgramRunner.nodeLibrary("node-zookeeper-client");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !library.isEmpty(), "node-zookeeper-client for Node.js is not installed (npm -g)");
     ExternalProgramRunner.ProgramResult run =
         ExternalProgramRunner.run(
@@ -77,7 +78,7 @@ class NonJavaZkClientsTest {
                 ExternalProgramRunner.script("c_client.c"),
                 "-lzookeeper_mt",
                 "-lpthread"));
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         built.status() == 0,
         "The ZooKeeper C library is not installed (Debian: libzookeeper-mt-dev, gcc)");
     ExternalProgramRunner.ProgramResult run = ExternalProgramRunner.run(List.of(program, CONNECT));
@@ -91,7 +92,7 @@ class NonJavaZkClientsTest {
   @Test
   void zooKeeperCClientShellCommandsGiveExpectedOutput() throws Exception {
     Path cli = Path.of("/usr/lib/zookeeper/bin/cli_mt");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         Files.isExecutable(cli), "The ZooKeeper C client is not installed (Debian: zookeeper-bin)");
     try (InteractiveShellDriver shell =
         new InteractiveShellDriver(List.of(cli.toString(), CONNECT))) {

@@ -1,14 +1,14 @@
 package io.castellan.compat.libraries;
 
-import static io.castellan.compat.libraries.ExternalProgramRunner.assumeInstalled;
 import static io.castellan.compat.libraries.ExternalProgramRunner.nodeLibrary;
 import static io.castellan.compat.libraries.ExternalProgramRunner.script;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,9 +33,9 @@ class RegistryClientsTest {
   private static final String PYTHON =
       System.getProperty("user.home") + "/.cache/castellan-serializers-2.14.0/bin/python";
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int[] kafkaPorts = {PortAllocator.free(), PortAllocator.free()};
-  private final int[] registryPorts = {PortAllocator.free(), PortAllocator.free()};
+  private final int zooKeeperPort = FreePorts.free();
+  private final int[] kafkaPorts = {FreePorts.free(), FreePorts.free()};
+  private final int[] registryPorts = {FreePorts.free(), FreePorts.free()};
 
   @TempDir Path directory;
 
@@ -50,7 +50,7 @@ class RegistryClientsTest {
             "from confluent_kafka.schema_registry import header_schema_id_serializer");
     String confluent = nodeLibrary("@confluentinc/schemaregistry");
     String kafkaJs = nodeLibrary("@kafkajs/confluent-schema-registry");
-    assumeInstalled(
+    ThirdParty.require(
         python.isPresent() && !confluent.isEmpty() && !kafkaJs.isEmpty(),
         "The schema registry's clients are not installed; see .ci/run");
     Clients clients =

@@ -11,10 +11,11 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -48,7 +49,7 @@ class SignedOAuthBearerCompatTest {
       List.of("expired", "wrong-signature", "wrong-audience", "wrong-issuer");
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("oauthbearer");
   private static final Path FILES = WORKSPACE.directory("files");
-  private static final String BOOTSTRAP = "127.0.0.1:" + PortAllocator.free();
+  private static final String BOOTSTRAP = "127.0.0.1:" + FreePorts.free();
 
   private static PublicJsonWebKey key;
   private static HttpServer provider;
@@ -61,13 +62,13 @@ class SignedOAuthBearerCompatTest {
     provider.createContext("/jwks", exchange -> respond(exchange, new JsonWebKeySet(key).toJson()));
     provider.createContext("/token", SignedOAuthBearerCompatTest::issueToken);
     provider.start();
-    int plaintextPort = PortAllocator.free();
+    int plaintextPort = FreePorts.free();
     String prefix = "listener.name.sasl_plaintext.oauthbearer.";
     String listeners = "SASL_PLAINTEXT://" + BOOTSTRAP + ",PLAINTEXT://127.0.0.1:" + plaintextPort;
     server =
         CastellanProcessLauncher.combined(
             WORKSPACE.directory("castellan"),
-            PortAllocator.free(),
+            FreePorts.free(),
             plaintextPort,
             List.of(
                 "listeners=" + listeners,
@@ -115,7 +116,7 @@ class SignedOAuthBearerCompatTest {
         ExternalProgramRunner.firstThatRuns(
                 "python3", "/usr/bin/python3", "-c", "import confluent_kafka")
             .orElse("");
-    ExternalProgramRunner.assumeInstalled(
+    ThirdParty.require(
         !python.isEmpty(),
         "librdkafka for Python is not installed (Debian: python3-confluent-kafka)");
     assertEquals("delivered", produce(python, "alice"));

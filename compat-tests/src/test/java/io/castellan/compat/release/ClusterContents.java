@@ -9,9 +9,9 @@ import io.castellan.compat.client.TopicTestDataWriter;
 import io.castellan.compat.client.TransactionTestDataWriter;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaRequests;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -158,7 +158,7 @@ final class ClusterContents implements AutoCloseable {
 
   /** A restarted Apache broker reports no topics at first, and clients may ask any broker. */
   private static void awaitTopics(int port) {
-    Duration timeout = Await.scaledTimeout(60);
+    Duration timeout = Duration.ofSeconds(60);
     MetadataRequestData all = new MetadataRequestData().setTopics(null);
     Await.until(
         "the broker on port " + port + " to know the topics",
@@ -172,7 +172,7 @@ final class ClusterContents implements AutoCloseable {
   static void awaitInSync(Admin admin) {
     Await.until(
         "all replicas to be in sync",
-        Await.scaledTimeout(60),
+        Duration.ofSeconds(60),
         () -> {
           // A ZooKeeper-mode broker learns of the brokers first, and reports no topics until later.
           Collection<TopicDescription> topics = topics(admin);

@@ -5,11 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
+import io.castellan.testing.Await;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
@@ -49,14 +50,14 @@ class EnsembleUpgradeTest {
       assertIterableEquals(before, contents.read());
       Await.until(
           "four brokers",
-          Await.scaledTimeout(30),
+          Duration.ofSeconds(30),
           () -> admin.describeCluster().nodes().get().size() == 4);
       admin.createTopics(List.of(new NewTopic("everywhere", 1, (short) 4))).all().get();
       for (int id = 1; id <= 4; id++) {
         Path logs = nodes.logs(id);
         Await.until(
             "the new topic in " + logs,
-            Await.scaledTimeout(30),
+            Duration.ofSeconds(30),
             () -> Files.exists(logs.resolve("everywhere-0")));
         assertTrue(
             Files.readAllLines(logs.resolve("meta.properties")).contains("version=castellan-1"));

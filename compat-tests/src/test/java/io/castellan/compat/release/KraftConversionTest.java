@@ -5,16 +5,15 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftServer;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -33,7 +32,6 @@ import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,22 +40,18 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests {@code castellan migrate} on clusters that real servers wrote, and then run. */
 @ExtendWith(ProcessLeakCheck.class)
+@FullMatrix
 class KraftConversionTest {
   private static final String PASSWORD = "listener.name.plaintext.ssl.key.password";
 
   @TempDir Path directory;
-
-  @BeforeAll
-  static void onlyInFullMatrix() {
-    assumeTrue(CompatibilityMatrix.isFull(), "Runs only in the full matrix");
-  }
 
   /** With the protocol version 2.7, topics have no ids. */
   @ParameterizedTest
   @CsvSource({"APACHE_4_4, 2.7", "CASTELLAN, 3.9"})
   void apacheZooKeeperModeClusterGoesToKraftAndBack(KraftServer server, String protocol)
       throws Exception {
-    int zooKeeperPort = PortAllocator.free();
+    int zooKeeperPort = FreePorts.free();
     NodeProcesses.Launcher apache = NodeProcesses.launcher(KraftServer.APACHE_3_9);
     ServerProcess zooKeeper =
         ApacheServerLauncher.zooKeeper(
@@ -128,7 +122,7 @@ class KraftConversionTest {
       List<String> before = new ArrayList<>();
       Await.until(
           "release 0.2 to describe the new topic's config",
-          Await.scaledTimeout(60),
+          Duration.ofSeconds(60),
           () -> {
             before.clear();
             before.addAll(contents.read());
@@ -182,7 +176,7 @@ class KraftConversionTest {
       consumer.subscribe(List.of("records"));
       Await.until(
           "the end of the topic",
-          Await.scaledTimeout(60),
+          Duration.ofSeconds(60),
           () -> {
             count.addAndGet(consumer.poll(Duration.ofMillis(100)).count());
             return consumer.assignment().size() == 3

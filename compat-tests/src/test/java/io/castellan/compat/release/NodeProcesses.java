@@ -9,10 +9,10 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.JavaCommandBuilder;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftServer;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -103,11 +103,11 @@ final class NodeProcesses implements AutoCloseable {
   }
 
   private int port(int id) {
-    return ports.computeIfAbsent(id, unused -> PortAllocator.free());
+    return ports.computeIfAbsent(id, unused -> FreePorts.free());
   }
 
   private String controllerAddress(int id) {
-    return "127.0.0.1:" + controllerPorts.computeIfAbsent(id, unused -> PortAllocator.free());
+    return "127.0.0.1:" + controllerPorts.computeIfAbsent(id, unused -> FreePorts.free());
   }
 
   /** Starts nodes together, because each waits for a quorum. */

@@ -3,12 +3,12 @@ package io.castellan.compat.release;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -16,6 +16,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -31,8 +32,8 @@ class RegistryUpgradeTest {
   private static final int WRITES = 10;
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final String controller = "127.0.0.1:" + PortAllocator.free();
-  private final List<Integer> registryPorts = List.of(PortAllocator.free(), PortAllocator.free());
+  private final String controller = "127.0.0.1:" + FreePorts.free();
+  private final List<Integer> registryPorts = List.of(FreePorts.free(), FreePorts.free());
   private final Map<String, String> namesById = new ConcurrentHashMap<>();
 
   private final Map<String, String> namesByGuid = new ConcurrentHashMap<>();
@@ -65,7 +66,7 @@ class RegistryUpgradeTest {
 
   private ServerProcess start(int node, boolean released) throws IOException {
     Path home = Files.createDirectories(directory.resolve("node" + node));
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     Path properties =
         Files.write(
             home.resolve("server.properties"),
@@ -87,7 +88,7 @@ class RegistryUpgradeTest {
             : ReleasedCastellanBuild.startCurrent(home, ready, options);
     Await.until(
         "the registry of " + home,
-        Await.scaledTimeout(30),
+        Duration.ofSeconds(30),
         () -> send(request(node, "/subjects")).get().startsWith("["));
     return process;
   }

@@ -13,14 +13,14 @@ import io.castellan.compat.client.ZnodeTreePrinter;
 import io.castellan.compat.harness.ApacheCliTool;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.reflect.Method;
@@ -114,9 +114,9 @@ class ReleaseUpgradeAndRollbackTest {
 
   private static void upgradeAndRollBack(
       ReleasedCastellanBuild build, String version, Path directory) throws IOException {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     String bootstrap = "127.0.0.1:" + port;
-    String controller = "127.0.0.1:" + PortAllocator.free();
+    String controller = "127.0.0.1:" + FreePorts.free();
     Path logs = directory.resolve("logs");
     Path properties =
         Files.write(
@@ -166,7 +166,7 @@ class ReleaseUpgradeAndRollbackTest {
     Path history = directory.resolve("history");
     writeHistory(history);
     assertTrue(Files.exists(history.resolve("castellan-history.db")));
-    String console = "127.0.0.1:" + PortAllocator.free();
+    String console = "127.0.0.1:" + FreePorts.free();
     List<String> config =
         List.of(
             "castellan.console.listener=" + console, "castellan.console.history.dir=" + history);
@@ -176,7 +176,7 @@ class ReleaseUpgradeAndRollbackTest {
         SingleBrokerClusterProcesses.castellan(directory, config)) {
       Await.until(
           "the stored samples of " + current.bootstrap() + " in " + chart,
-          Await.scaledTimeout(30),
+          Duration.ofSeconds(30),
           () -> {
             try (InputStream json = chart.openStream()) {
               return new String(json.readAllBytes(), UTF_8)

@@ -1,6 +1,6 @@
 package io.castellan.compat.tier;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

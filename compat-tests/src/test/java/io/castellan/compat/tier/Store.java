@@ -1,6 +1,6 @@
 package io.castellan.compat.tier;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.Arrays;

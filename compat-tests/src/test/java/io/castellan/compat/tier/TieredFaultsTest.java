@@ -10,8 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -23,6 +21,8 @@ import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.kafka.AckedRecordDurabilityVerifier;
 import io.castellan.compat.kafka.VerifyingConsumer;
 import io.castellan.compat.kafka.VerifyingTransactionalProducer;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.File;
 import java.time.Duration;
 import java.util.ArrayList;

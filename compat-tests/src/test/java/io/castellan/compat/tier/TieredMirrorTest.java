@@ -2,16 +2,16 @@ package io.castellan.compat.tier;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 @FullMatrix
 @ExtendWith(ProcessLeakCheck.class)
 class TieredMirrorTest {
-  private static final Duration TIMEOUT = Await.scaledTimeout(120);
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final List<TopicPartition> PARTITIONS =
       List.of(new TopicPartition("t", 0), new TopicPartition("t", 1));
   private static final int START = 5;

@@ -14,9 +14,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.FullMatrix;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
@@ -25,6 +22,10 @@ import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FullMatrix;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -164,8 +165,8 @@ class TieredScenariosTest {
   /** Returns the lines that make a broker use the store. */
   private List<String> startStore() {
     Path root = workspace.directory("store");
-    boolean required = "all".equals(System.getProperty("castellan.libraries"));
-    if (subject != Subject.APACHE && (required || SeaweedServer.isInstalled())) {
+    if (subject != Subject.APACHE
+        && ThirdParty.check(SeaweedServer.isInstalled(), "SeaweedFS is not installed")) {
       SeaweedServer s3 = own(SeaweedServer.start(root));
       store = s3::objects;
       return TierConfig.join(TierConfig.AIVEN, TierConfig.s3(s3.port()));

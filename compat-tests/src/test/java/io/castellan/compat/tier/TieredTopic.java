@@ -5,7 +5,7 @@ import static io.castellan.compat.tier.Clients.get;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;

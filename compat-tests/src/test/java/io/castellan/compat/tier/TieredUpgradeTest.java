@@ -2,11 +2,11 @@ package io.castellan.compat.tier;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ReleasedCastellanBuild;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,8 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 class TieredUpgradeTest {
   @Test
   void eachVersionReadsWhatTheOtherUploaded(@TempDir Path directory) throws IOException {
-    int port = PortAllocator.free();
-    String controller = "127.0.0.1:" + PortAllocator.free();
+    int port = FreePorts.free();
+    String controller = "127.0.0.1:" + FreePorts.free();
     List<String> node =
         List.of(
             "process.roles=broker,controller",

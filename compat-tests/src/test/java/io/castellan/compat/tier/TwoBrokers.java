@@ -8,9 +8,9 @@ import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -68,9 +68,9 @@ interface TwoBrokers extends AutoCloseable {
 
   /** Castellan in ZooKeeper mode. */
   final class ZooKeeper implements TwoBrokers {
-    private final int zooKeeperPort = PortAllocator.free();
-    private final int firstPort = PortAllocator.free();
-    private final int secondPort = PortAllocator.free();
+    private final int zooKeeperPort = FreePorts.free();
+    private final int firstPort = FreePorts.free();
+    private final int secondPort = FreePorts.free();
     private final List<String> config;
     private final Path secondDirectory;
     private final ServerProcess first;

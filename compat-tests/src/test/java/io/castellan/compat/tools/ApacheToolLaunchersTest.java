@@ -3,13 +3,12 @@ package io.castellan.compat.tools;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,8 +54,8 @@ class ApacheToolLaunchersTest {
   }
 
   @Test
+  @FullMatrix
   void consoleToolsProduceAndConsumeWithBothLegacyAndCurrentOptions() throws Exception {
-    assumeTrue(CompatibilityMatrix.isFull(), "Downloads four Kafka releases");
     try (SingleBrokerClusterProcesses servers = startServers("tutorial")) {
       String zooKeeper = " --topic t --zookeeper " + servers.connect();
       String broker = " --topic t --bootstrap-server " + servers.bootstrap();
@@ -75,8 +74,8 @@ class ApacheToolLaunchersTest {
    * This test also checks that the help text of the chosen release lists those options.
    */
   @TestFactory
+  @FullMatrix
   Stream<DynamicTest> everyToolListedInToolsTxtPrintsItsHelp() throws IOException {
-    assumeTrue(CompatibilityMatrix.isFull(), "Downloads every release");
     return Files.readAllLines(CastellanProcessLauncher.home().resolve("libexec/tools/tools.txt"))
         .stream()
         .filter(row -> !row.matches("#.*|.* renamed|(kafka-run-class|zkCli|zookeeper-shell).*"))

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

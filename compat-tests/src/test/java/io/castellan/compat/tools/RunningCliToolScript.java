@@ -3,9 +3,9 @@ package io.castellan.compat.tools;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BinScriptsFixture;
 import io.castellan.compat.harness.CliToolResult;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

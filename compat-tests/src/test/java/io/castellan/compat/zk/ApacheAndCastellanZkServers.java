@@ -6,9 +6,9 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -26,8 +26,8 @@ final class ApacheAndCastellanZkServers implements AutoCloseable {
   private final TempServerDirectories workspace;
   private final ServerProcess apache;
   private final ServerProcess castellan;
-  private final int apachePort = PortAllocator.free();
-  private final int castellanPort = PortAllocator.free();
+  private final int apachePort = FreePorts.free();
+  private final int castellanPort = FreePorts.free();
 
   /**
    * Starts both servers with no data.

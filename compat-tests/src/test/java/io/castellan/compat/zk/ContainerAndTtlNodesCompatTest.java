@@ -2,12 +2,12 @@ package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

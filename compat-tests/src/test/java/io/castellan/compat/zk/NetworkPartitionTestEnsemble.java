@@ -1,11 +1,11 @@
 package io.castellan.compat.zk;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -58,7 +58,7 @@ final class NetworkPartitionTestEnsemble implements AutoCloseable {
   private static int[] freePorts(int count) {
     int[] ports = new int[count + 1];
     for (int id = 1; id <= count; id++) {
-      ports[id] = PortAllocator.free();
+      ports[id] = FreePorts.free();
     }
     return ports;
   }

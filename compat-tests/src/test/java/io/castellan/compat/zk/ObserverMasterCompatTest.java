@@ -4,16 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.history.ZkConsistencyWorkload;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -21,17 +20,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a Castellan observer with an Apache ZooKeeper observer master, and the reverse. */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
 class ObserverMasterCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int MASTER = 1;
   private static final int OBSERVER = 4;
   private static final int CLIENTS = 4;
   private static final int PROGRESS = 1000;
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
@@ -42,7 +37,7 @@ class ObserverMasterCompatTest {
       ensemble.awaitLeader(3);
       // Set observerMasterPort only for the servers started from here on. All servers share one IP
       // address, so only one follower can bind that port.
-      ensemble.configure(List.of("observerMasterPort=" + PortAllocator.free()));
+      ensemble.configure(List.of("observerMasterPort=" + FreePorts.free()));
       ensemble.start(MASTER, castellanObserves ? ApacheRelease.ZOOKEEPER_3_9_6 : null);
       ensemble.awaitLeader(3);
       ensemble.start(OBSERVER, castellanObserves ? null : ApacheRelease.ZOOKEEPER_3_9_6);

@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JmxClient;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -24,7 +24,6 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -33,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * ZooKeeper's.
  */
 @ExtendWith(ProcessLeakCheck.class)
-@EnabledIf("isFullMatrix")
+@FullMatrix
 class QuorumMBeansCompatTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
@@ -66,10 +65,6 @@ class QuorumMBeansCompatTest {
     MonitoringOutput() {
       this(new HashMap<>(), new HashMap<>(), new HashMap<>());
     }
-  }
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
   }
 
   @Test

@@ -3,10 +3,10 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.EmbeddedKdc;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,7 +16,6 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIf;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -24,10 +23,6 @@ import org.junit.jupiter.api.io.TempDir;
 @ExtendWith(ProcessLeakCheck.class)
 class QuorumTlsAndSaslTest {
   private static final int WRITES = 10;
-
-  static boolean isFullMatrix() {
-    return CompatibilityMatrix.isFull();
-  }
 
   /** The stages of enabling quorum security with rolling restarts. */
   private enum UpgradeStep {
@@ -100,7 +95,7 @@ class QuorumTlsAndSaslTest {
   }
 
   @Test
-  @EnabledIf("isFullMatrix")
+  @FullMatrix
   void enablesTlsAndSaslWithRollingRestarts(@TempDir Path directory) throws IOException {
     Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
     releases.put(1, null);
@@ -130,7 +125,7 @@ class QuorumTlsAndSaslTest {
   }
 
   @Test
-  @EnabledIf("isFullMatrix")
+  @FullMatrix
   void peersAuthenticateWithKerberos(@TempDir Path directory) throws Exception {
     Map<Integer, @Nullable ApacheRelease> releases = new HashMap<>();
     releases.put(1, null);

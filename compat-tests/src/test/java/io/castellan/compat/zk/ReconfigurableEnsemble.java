@@ -2,12 +2,12 @@ package io.castellan.compat.zk;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -44,7 +44,7 @@ final class ReconfigurableEnsemble implements AutoCloseable {
         id,
         n ->
             "server.%d=127.0.0.1:%d:%d:participant;127.0.0.1:%d"
-                .formatted(n, PortAllocator.free(), PortAllocator.free(), port(n)));
+                .formatted(n, FreePorts.free(), FreePorts.free(), port(n)));
   }
 
   /**
@@ -58,7 +58,7 @@ final class ReconfigurableEnsemble implements AutoCloseable {
   }
 
   int port(int id) {
-    return clientPorts.computeIfAbsent(id, n -> PortAllocator.free());
+    return clientPorts.computeIfAbsent(id, n -> FreePorts.free());
   }
 
   Path zooCfg(int id) {

@@ -11,10 +11,10 @@ import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,8 +33,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @ExtendWith(ProcessLeakCheck.class)
 class ZkAuthCompatTest {
   private static final TempServerDirectories WORKSPACE = new TempServerDirectories("auth");
-  private static final int APACHE_PORT = PortAllocator.free();
-  private static final int PORT = PortAllocator.free();
+  private static final int APACHE_PORT = FreePorts.free();
+  private static final int PORT = FreePorts.free();
 
   private static final List<String> LINES =
       List.of(

@@ -10,10 +10,10 @@ import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.CompatibilityMatrix;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
+import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -35,7 +35,7 @@ class ZkDataDirCompatTest {
   private static final ApacheCliToolRunner CLIENT =
       ApacheCliToolRunner.withTestClients(ApacheRelease.ZOOKEEPER_3_6_3);
 
-  private final int port = PortAllocator.free();
+  private final int port = FreePorts.free();
 
   /** The combined output of all servers in a test. */
   private final StringBuilder output = new StringBuilder();

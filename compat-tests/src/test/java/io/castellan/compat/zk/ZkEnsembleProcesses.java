@@ -2,16 +2,16 @@ package io.castellan.compat.zk;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.BlackholeProxy;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -68,10 +68,10 @@ public final class ZkEnsembleProcesses implements AutoCloseable {
     lines.addAll(List.of("initLimit=20", "syncLimit=10", "quorumListenOnAllIPs=false"));
     lines.addAll(List.of(extraLines));
     for (int id = 1; id <= voters + observers; id++) {
-      clientPorts.add(PortAllocator.free());
-      quorumPorts.add(PortAllocator.free());
-      electionPorts.add(PortAllocator.free());
-      adminPorts.add(PortAllocator.free());
+      clientPorts.add(FreePorts.free());
+      quorumPorts.add(FreePorts.free());
+      electionPorts.add(FreePorts.free());
+      adminPorts.add(FreePorts.free());
       proxies.add(new BlackholeProxy(quorumPorts.get(id - 1)));
     }
   }

@@ -2,7 +2,6 @@ package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.castellan.compat.client.ZkCrashDuringWritesClient;
 import io.castellan.compat.client.ZnodeSubtreePrinter;
@@ -10,10 +9,11 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.history.ZkConsistencyWorkload;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.ThirdParty;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.HashSet;
@@ -33,7 +33,7 @@ class ZkFullDiskTest {
 
   @Test
   void exitsWithErrorAndLosesNoWriteWhenTxnLogCannotGrow(@TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     Set<String> acknowledged;
     try (ServerProcess server =
         CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=64")) {
@@ -50,7 +50,7 @@ class ZkFullDiskTest {
 
   @Test
   void logsSnapshotFailureAndKeepsServing(@TempDir Path directory) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     Set<String> acknowledged;
     try (ServerProcess server =
         CastellanProcessLauncher.zooKeeper(directory, port, "preAllocSize=16", "snapCount=300")) {
@@ -101,7 +101,7 @@ class ZkFullDiskTest {
               .start();
       assertEquals(0, limit.waitFor(), "prlimit");
     } catch (IOException e) {
-      assumeTrue(false, "prlimit is not installed (Debian package util-linux)");
+      ThirdParty.require(false, "prlimit is not installed (Debian package util-linux)");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -5,11 +5,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.Await;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -23,7 +23,6 @@ import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -125,8 +124,8 @@ class ZkHealthCheckCompatTest {
   }
 
   @Test
+  @FullMatrix
   void healthOutputMatchesApacheInEveryState() throws Exception {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     Map<String, String> apache = observe(ApacheRelease.ZOOKEEPER_3_9_6);
     Map<String, String> castellan = observe(null);
     apache.forEach((check, expected) -> assertEquals(expected, castellan.get(check), check));

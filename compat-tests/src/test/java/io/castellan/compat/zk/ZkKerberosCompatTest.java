@@ -12,10 +12,10 @@ import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.CliTranscriptAssertions;
 import io.castellan.compat.harness.EmbeddedKdc;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -101,7 +101,7 @@ class ZkKerberosCompatTest {
   private static String assertSameAsApache(String... naming) throws IOException {
     List<String> lines = new ArrayList<>(List.of(naming));
     lines.add("authProvider.sasl=org.apache.zookeeper.server.auth.SASLAuthenticationProvider");
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     String apache;
     try (ServerProcess server =
         ApacheServerLauncher.zooKeeper(

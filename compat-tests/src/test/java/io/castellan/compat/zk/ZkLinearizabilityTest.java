@@ -2,9 +2,9 @@ package io.castellan.compat.zk;
 
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.history.ZkConsistencyWorkload;
+import io.castellan.testing.CompatibilityMatrix;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;

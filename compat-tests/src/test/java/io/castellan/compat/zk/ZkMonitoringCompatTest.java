@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -89,10 +89,10 @@ class ZkMonitoringCompatTest {
     "ZOOKEEPER_3_9_6, 3.9"
   })
   void monitoringOutputMatchesApache(ApacheRelease release, String outputVersion) {
-    int apachePort = PortAllocator.free();
-    int castellanPort = PortAllocator.free();
-    int apacheAdminPort = PortAllocator.free();
-    int castellanAdminPort = PortAllocator.free();
+    int apachePort = FreePorts.free();
+    int castellanPort = FreePorts.free();
+    int apacheAdminPort = FreePorts.free();
+    int castellanAdminPort = FreePorts.free();
     try (TempServerDirectories workspace = new TempServerDirectories("administration");
         ServerProcess apache =
             ApacheServerLauncher.zooKeeper(

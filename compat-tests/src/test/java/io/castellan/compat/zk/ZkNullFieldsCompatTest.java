@@ -6,9 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.CompatibilityMatrix;
 import io.castellan.compat.harness.JavaCommandBuilder;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
@@ -17,6 +15,8 @@ import io.castellan.compat.raw.JuteRequestBytesBuilder;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.FreePorts;
+import io.castellan.testing.FullMatrix;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,7 +30,6 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -157,11 +156,13 @@ class ZkNullFieldsCompatTest {
   }
 
   @Test
+  @FullMatrix
   void castellanLeaderProcessesWritesWithNullFieldsFromApacheFollower() throws IOException {
     assertForwardedWrites(ApacheRelease.ZOOKEEPER_3_9_6, null);
   }
 
   @Test
+  @FullMatrix
   void forwardsNullFieldsToApacheLeader() throws IOException {
     assertForwardedWrites(null, ApacheRelease.ZOOKEEPER_3_9_6);
   }
@@ -170,7 +171,7 @@ class ZkNullFieldsCompatTest {
   void loadsApacheSnapshotAndLogWithNullFields() throws IOException {
     try (TempServerDirectories workspace = new TempServerDirectories("null-files")) {
       Path directory = workspace.directory("server");
-      int port = PortAllocator.free();
+      int port = FreePorts.free();
       List<String> config = new ArrayList<>(CONFIG);
       config.add("snapCount=400");
       List<RawZkRequest> reads =
@@ -213,7 +214,6 @@ class ZkNullFieldsCompatTest {
    */
   private static void assertForwardedWrites(
       @Nullable ApacheRelease follower, @Nullable ApacheRelease leader) throws IOException {
-    Assumptions.assumeTrue(CompatibilityMatrix.isFull());
     try (TempServerDirectories workspace = new TempServerDirectories("null-quorum");
         ZkEnsembleProcesses ensemble =
             new ZkEnsembleProcesses(

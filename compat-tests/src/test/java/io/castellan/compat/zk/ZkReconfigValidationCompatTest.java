@@ -3,12 +3,12 @@ package io.castellan.compat.zk;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.raw.RawZkRequest;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkResponse;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.StringReader;
 import java.io.UncheckedIOException;
@@ -60,7 +60,7 @@ class ZkReconfigValidationCompatTest {
   }
 
   private void prepare(Path directory) {
-    String ports = PortAllocator.free() + ":" + PortAllocator.free();
+    String ports = FreePorts.free() + ":" + FreePorts.free();
     ownPorts.put(directory, ports);
     try {
       Files.createDirectories(directory.resolve("data"));

@@ -8,12 +8,12 @@ import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.history.ZkConsistencyWorkload;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -41,7 +41,7 @@ class ZkRollingMigrationTest {
 
   @Test
   void rollingMigrationAndRollbackLoseNoWriteOrSession(@TempDir Path directory) {
-    int brokerPort = PortAllocator.free();
+    int brokerPort = FreePorts.free();
     String bootstrap = "127.0.0.1:" + brokerPort;
     try (ZkEnsembleProcesses ensemble = new ZkEnsembleProcesses(directory, 3, 0);
         ApacheCliToolRunner client =

@@ -3,9 +3,9 @@ package io.castellan.server.accident;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.kafka.broker.KafkaBroker;
 import io.castellan.server.kafka.log.HostCrashDetector;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

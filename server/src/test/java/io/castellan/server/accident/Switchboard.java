@@ -2,7 +2,7 @@ package io.castellan.server.accident;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import io.castellan.server.FreePorts;
+import io.castellan.testing.FreePorts;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.UncheckedIOException;

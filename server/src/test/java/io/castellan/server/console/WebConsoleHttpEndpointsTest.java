@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.console.common.LocalServerStatusProvider;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -1,9 +1,9 @@
 package io.castellan.server.console;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;

@@ -3,9 +3,9 @@ package io.castellan.server.service;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.startup.ServerConfig;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;

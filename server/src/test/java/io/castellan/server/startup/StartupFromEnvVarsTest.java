@@ -8,12 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.env.FakeContainer;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.FreePorts;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;

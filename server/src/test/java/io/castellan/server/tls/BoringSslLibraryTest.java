@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooTls;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.net.InetAddress;
 import java.net.Socket;

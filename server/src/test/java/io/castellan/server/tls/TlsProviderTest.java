@@ -11,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ConfigException;
@@ -20,6 +19,7 @@ import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.ZooTls;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.tls.TlsEchoServer.Handshake;
+import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;

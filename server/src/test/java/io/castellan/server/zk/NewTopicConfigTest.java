@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.message.DescribeConfigs;
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.broker.RawKafkaClient;
 import io.castellan.server.lifecycle.Closer;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -3,11 +3,11 @@ package io.castellan.server.zkclient;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.ZooKeeperServer;
+import io.castellan.testing.FreePorts;
 import io.castellan.zk.protocol.EventType;
 import io.castellan.zk.protocol.KeeperError;
 import java.nio.file.Path;

@@ -3,9 +3,9 @@ package io.castellan.compat.bench;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,7 +22,7 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
   private final boolean apache;
   private final List<String> brokerConfig;
   private final TempServerDirectories workspace;
-  private final int zooKeeperPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
   private final ServerProcess zooKeeper;
   private final List<Integer> ports = new ArrayList<>();
   private final List<Path> directories = new ArrayList<>();
@@ -40,7 +40,7 @@ final class BenchmarkKafkaCluster implements AutoCloseable {
     this.zooKeeper =
         CastellanProcessLauncher.zooKeeper(workspace.directory("zookeeper"), zooKeeperPort);
     for (int id = 0; id < BROKERS; id++) {
-      ports.add(PortAllocator.free());
+      ports.add(FreePorts.free());
       directories.add(workspace.directory("broker-" + id));
       brokers.add(startBroker(id));
     }

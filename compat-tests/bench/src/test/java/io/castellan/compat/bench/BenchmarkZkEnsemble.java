@@ -2,14 +2,14 @@ package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.raw.RawZkRequestFactory;
 import io.castellan.compat.raw.RawZkSession;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -47,10 +47,9 @@ final class BenchmarkZkEnsemble implements AutoCloseable {
     this.apache = apache;
     this.castellanJvmOptions = castellanJvmOptions;
     for (int id = 1; id <= SERVER_COUNT; id++) {
-      clientPorts.add(PortAllocator.free());
+      clientPorts.add(FreePorts.free());
       directories.add(workspace.directory("server-" + id));
-      config.add(
-          "server." + id + "=127.0.0.1:" + PortAllocator.free() + ":" + PortAllocator.free());
+      config.add("server." + id + "=127.0.0.1:" + FreePorts.free() + ":" + FreePorts.free());
     }
     startAll(extraConfig);
   }

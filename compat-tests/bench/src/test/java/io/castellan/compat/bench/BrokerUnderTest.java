@@ -3,11 +3,11 @@ package io.castellan.compat.bench;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -61,9 +61,9 @@ enum BrokerUnderTest {
   Running start(@Nullable SelfSignedKeyStore key) {
     TempServerDirectories workspace = new TempServerDirectories("bench-" + label);
     Path directory = workspace.directory("broker");
-    int port = PortAllocator.free();
-    int metadataPort = PortAllocator.free();
-    int clientPort = key == null ? port : PortAllocator.free();
+    int port = FreePorts.free();
+    int metadataPort = FreePorts.free();
+    int clientPort = key == null ? port : FreePorts.free();
     List<String> config = key == null ? List.of() : tlsConfig(key, port, clientPort, metadataPort);
     ServerProcess zooKeeper =
         this == KAFKA_3_4_1

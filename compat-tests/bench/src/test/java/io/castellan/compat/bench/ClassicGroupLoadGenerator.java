@@ -1,6 +1,5 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.kafka.RawKafkaConnection;
 import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.Bytes;
@@ -9,6 +8,7 @@ import io.castellan.kafka.protocol.message.DescribeGroups;
 import io.castellan.kafka.protocol.message.Heartbeat;
 import io.castellan.kafka.protocol.message.JoinGroup;
 import io.castellan.kafka.protocol.message.SyncGroup;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,12 +1,12 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
 import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

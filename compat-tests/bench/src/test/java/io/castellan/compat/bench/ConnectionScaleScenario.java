@@ -1,9 +1,9 @@
 package io.castellan.compat.bench;
 
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -59,8 +59,8 @@ final class ConnectionScaleScenario implements ScaleScenario {
   }
 
   private static final class Server implements ScaleStepMeter.Servers, AutoCloseable {
-    private final int zooKeeperPort = PortAllocator.free();
-    private final int kafkaPort = PortAllocator.free();
+    private final int zooKeeperPort = FreePorts.free();
+    private final int kafkaPort = FreePorts.free();
     private final Path directory;
     private ServerProcess process;
 

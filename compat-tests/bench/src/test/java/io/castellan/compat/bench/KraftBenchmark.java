@@ -5,7 +5,6 @@ import static io.castellan.compat.harness.KraftServer.CASTELLAN;
 import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CliToolResult;
 import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
@@ -15,6 +14,7 @@ import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

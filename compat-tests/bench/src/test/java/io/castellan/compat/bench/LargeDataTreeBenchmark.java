@@ -4,11 +4,11 @@ import io.castellan.compat.client.ExistsWatchBenchmarkClient;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -78,7 +78,7 @@ final class LargeDataTreeBenchmark {
   private Footprint measureFootprint(boolean apache) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-tree")) {
       Path directory = workspace.directory(apache ? "apache" : "castellan");
-      int port = PortAllocator.free();
+      int port = FreePorts.free();
       double bytes;
       try (ServerProcess server = start(apache, directory, port)) {
         long before = LiveHeapMeter.bytes(server);
@@ -114,7 +114,7 @@ final class LargeDataTreeBenchmark {
   private double writesDuringSnapshots(boolean apache) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-snapshot")) {
       Path directory = workspace.directory(apache ? "apache" : "castellan");
-      int port = PortAllocator.free();
+      int port = FreePorts.free();
       try (ServerProcess server = start(apache, directory, port, SNAP_COUNT)) {
         loadGenerator.fillLargeTree(address(port), "/tree", SNAPSHOT_NODES);
         loadGenerator.timeZnodes(address(port), "set", WARM_UP_WRITES, WRITE_RATE, "/warm-up");
@@ -138,7 +138,7 @@ final class LargeDataTreeBenchmark {
 
   private static double bytesPerWatch(boolean apache) {
     try (TempServerDirectories workspace = new TempServerDirectories("bench-watch")) {
-      int port = PortAllocator.free();
+      int port = FreePorts.free();
       // Run the client in its own JVM, because its ZooKeeper session and watches last as long as
       // that JVM.
       try (ServerProcess server = start(apache, workspace.directory("server"), port);

@@ -2,11 +2,11 @@ package io.castellan.compat.bench;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.HttpURLConnection;
@@ -42,9 +42,9 @@ final class RegistryBenchmark {
   private static final Pattern LOAD_LINE =
       Pattern.compile("Loaded the schema registry .* versions=(\\d+) .* ms=(\\d+)");
 
-  private final int zooKeeperPort = PortAllocator.free();
-  private final int kafkaPort = PortAllocator.free();
-  private final int port = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
+  private final int kafkaPort = FreePorts.free();
+  private final int port = FreePorts.free();
   private final BenchmarkRun run;
   private final Path directory;
 

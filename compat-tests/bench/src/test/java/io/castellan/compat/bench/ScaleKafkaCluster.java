@@ -1,8 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.kafka.RawKafkaConnection;
@@ -12,6 +10,8 @@ import io.castellan.kafka.protocol.ApiKey;
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.message.CreateTopics;
 import io.castellan.kafka.protocol.message.Metadata;
+import io.castellan.testing.Await;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +36,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
   private static final Duration POLL_PAUSE = Duration.ofMillis(100);
 
   private final TempServerDirectories workspace = new TempServerDirectories("bench-scale");
-  private final int zooKeeperPort = PortAllocator.free();
+  private final int zooKeeperPort = FreePorts.free();
   private final List<Integer> ports = new ArrayList<>();
   private final List<Path> directories = new ArrayList<>();
   private final ServerProcess[] brokers = new ServerProcess[BROKERS];
@@ -50,7 +50,7 @@ final class ScaleKafkaCluster implements ScaleStepMeter.Servers, AutoCloseable {
             List.of(),
             ScaleBenchmark.jvmOptions(ZOOKEEPER_HEAP_GIB));
     for (int id = 0; id < BROKERS; id++) {
-      ports.add(PortAllocator.free());
+      ports.add(FreePorts.free());
       directories.add(workspace.directory("broker-" + id));
       start(id);
     }

@@ -1,6 +1,5 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -10,6 +9,7 @@ import io.castellan.compat.harness.SeaweedServer;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.compat.tier.TierConfig;
+import io.castellan.testing.Await;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;

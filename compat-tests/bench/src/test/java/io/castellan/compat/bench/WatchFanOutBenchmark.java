@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Arrays;
@@ -24,7 +24,7 @@ final class WatchFanOutBenchmark {
   }
 
   private static Map<String, Double> measure(boolean apache) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     Map<String, Double> figures = new LinkedHashMap<>();
     try (TempServerDirectories workspace = new TempServerDirectories("bench-fanout");
         ServerProcess server =

@@ -5,9 +5,9 @@ import io.castellan.compat.client.WebConsoleBenchmarkZnodeCreator;
 import io.castellan.compat.client.WebConsoleKafkaDataGenerator;
 import io.castellan.compat.harness.ApacheCliToolRunner;
 import io.castellan.compat.harness.ApacheRelease;
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;
@@ -123,7 +123,7 @@ final class WebConsolePageBenchmark {
   private final BenchmarkLoadGenerator loadGenerator;
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-  private final int port = PortAllocator.free();
+  private final int port = FreePorts.free();
 
   WebConsolePageBenchmark(BenchmarkLoadGenerator loadGenerator) {
     this.loadGenerator = loadGenerator;

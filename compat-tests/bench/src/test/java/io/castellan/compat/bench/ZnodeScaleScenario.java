@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.PortAllocator;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.TempServerDirectories;
+import io.castellan.testing.FreePorts;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ final class ZnodeWriteBenchmark {
   }
 
   private Map<String, Double> measure(boolean apache) {
-    int port = PortAllocator.free();
+    int port = FreePorts.free();
     String connect = "127.0.0.1:" + port;
     String name = apache ? "apache" : "castellan";
     Map<String, Double> figures = new LinkedHashMap<>();

@@ -1,6 +1,6 @@
 package io.castellan.compat.soak;
 
-import io.castellan.compat.harness.Await;
+import io.castellan.testing.Await;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicLong;
 

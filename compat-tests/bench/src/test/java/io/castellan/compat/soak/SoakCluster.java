@@ -1,7 +1,6 @@
 package io.castellan.compat.soak;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
-import io.castellan.compat.harness.Await;
 import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.MetadataMode;
@@ -9,6 +8,7 @@ import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.compat.harness.ServerLogErrorScanner;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.tier.TierConfig;
+import io.castellan.testing.Await;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -2,7 +2,7 @@ package io.castellan.compat.soak;
 
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.compat.harness.CompatibilityMatrix;
+import io.castellan.testing.FullMatrix;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
  */
 class SoakTest {
   @Test
+  @FullMatrix
   void acknowledgedWritesSurviveNetworkFaultsAndKills() {
-    assumeTrue(CompatibilityMatrix.isFull(), "Runs only in the full matrix");
     assumeTrue(SoakLauncher.isSupported(), SoakLauncher.REQUIREMENTS);
     SoakLauncher.run(Duration.ofMinutes(3), Long.getLong("castellan.seed", System.nanoTime()));
   }

@@ -9,6 +9,7 @@ import io.castellan.server.console.history.TimeSeriesKey.Measure;
 import io.castellan.server.derived.CopyOnWriteMap;
 import io.castellan.server.kafka.log.BrokerLoggingCapture;
 import io.castellan.server.storage.BitFlips;
+import io.castellan.testing.FullMatrix;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,7 +20,6 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -227,7 +227,7 @@ class MetricHistoryStoreTest {
    * the 1,000 partitions is in its own topic, which maximizes the number of time series.
    */
   @Test
-  @EnabledIfSystemProperty(named = "castellan.matrix", matches = "full")
+  @FullMatrix
   void fifteenDaysOfThousandTopicsStayUnder200Megabytes() throws Exception {
     Random random = new Random(1);
     Map<TimeSeriesKey, Float> sample = randomSample(1_000, random);

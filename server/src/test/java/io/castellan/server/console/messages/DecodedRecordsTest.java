@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
-import io.castellan.server.FreePorts;
 import io.castellan.server.console.ConsoleOptions;
 import io.castellan.server.console.ConsoleServer;
 import io.castellan.server.console.WebConsoleTestClient;
@@ -15,6 +14,7 @@ import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.console.common.UrlBuilder;
 import io.castellan.server.console.web.ApiJson;
 import io.castellan.server.http.AuthorizationHeader;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.amqp.AmqpTestCluster;
 import io.castellan.server.config.BrokerConfig;
@@ -19,6 +18,7 @@ import io.castellan.server.console.alerts.WebhookReceiver;
 import io.castellan.server.console.common.LocalServerStatusProvider;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.heap.StateKind;
+import io.castellan.testing.FreePorts;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;

@@ -3,9 +3,9 @@ package io.castellan.server.kafka.broker;
 import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.Node;
 import io.castellan.server.config.kraft.KraftConfig;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;

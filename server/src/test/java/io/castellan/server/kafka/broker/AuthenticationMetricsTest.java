@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.metrics.prometheus.PrometheusSample;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

@@ -3,8 +3,8 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;

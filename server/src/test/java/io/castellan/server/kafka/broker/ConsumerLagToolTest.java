@@ -3,9 +3,9 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.kafka.tool.ConsumerLagTool;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.FreePorts;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,6 @@ import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.firststart.FirstStart;
@@ -15,6 +14,7 @@ import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.testing.FreePorts;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.util.List;

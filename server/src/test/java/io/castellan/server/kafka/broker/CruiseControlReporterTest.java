@@ -6,13 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.CruiseControlSettings;
 import io.castellan.server.kafka.metrics.cruisecontrol.CruiseControlReporter;
 import io.castellan.server.logging.LoggerCapture;
 import io.castellan.server.metrics.MetricLabels;
 import io.castellan.server.metrics.SummaryMetricSnapshot;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.FreePorts;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;

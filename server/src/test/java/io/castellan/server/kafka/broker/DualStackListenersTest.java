@@ -3,7 +3,7 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.castellan.server.FreePorts;
+import io.castellan.testing.FreePorts;
 import java.net.InetAddress;
 import java.net.NetworkInterface;
 import java.nio.file.Path;

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
+import io.castellan.testing.FreePorts;
 import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.ConnectException;

@@ -17,6 +17,7 @@ import io.castellan.kafka.protocol.message.OffsetCommit;
 import io.castellan.kafka.protocol.message.OffsetFetch;
 import io.castellan.kafka.protocol.message.UpdateMetadata;
 import io.castellan.server.kafka.broker.OversizedKafkaRequestBuilder.ArrayTarget;
+import io.castellan.testing.CompatibilityMatrix;
 import java.io.EOFException;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -50,7 +51,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 class KafkaRequestLimitsTest {
-  private static final boolean FULL = System.getProperty("castellan.matrix", "").equals("full");
+  private static final boolean FULL = CompatibilityMatrix.isFull();
   private static final int MAX_ENTRIES = FULL ? 250_000 : 1500;
   private static final String TOPIC = SampleKafkaRequests.TOPIC;
 

@@ -40,7 +40,6 @@ class ManyCoresBrokerTest {
                 "-XX:CICompilerCount=1",
                 "-XX:+UseSerialGC",
                 "-Dcastellan.metadata=" + System.getProperty("castellan.metadata", ""),
-                "-Dcastellan.fork=" + System.getProperty("castellan.fork", "1"),
                 "-cp",
                 System.getProperty("java.class.path"),
                 ManyCoresBrokerTest.class.getName(),

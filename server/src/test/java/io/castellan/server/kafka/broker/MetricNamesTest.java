@@ -4,7 +4,6 @@ import static io.castellan.server.kafka.broker.ThreeBrokerTestCluster.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.kraft.KraftConfig;
 import io.castellan.server.console.WebConsoleTestClient;
 import io.castellan.server.firststart.FirstStart;
@@ -15,6 +14,7 @@ import io.castellan.server.lane.Lane;
 import io.castellan.server.metrics.MetricsSnapshot;
 import io.castellan.server.metrics.MetricsTestWorkload;
 import io.castellan.server.metrics.prometheus.PrometheusExposition;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.management.ManagementFactory;

@@ -6,10 +6,10 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.kafka.network.PeerUpgrade;
 import io.castellan.server.logs.LogCluster;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.FreePorts;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;

@@ -2,7 +2,6 @@ package io.castellan.server.kafka.broker;
 
 import static java.util.Objects.requireNonNull;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.config.kraft.KraftConfig;
@@ -16,6 +15,7 @@ import io.castellan.server.metrics.ServerMetricsReader;
 import io.castellan.server.net.NettyTransport;
 import io.castellan.server.zk.ZooKeeperServer;
 import io.castellan.server.zkclient.ZkClientConnectionConfig;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;

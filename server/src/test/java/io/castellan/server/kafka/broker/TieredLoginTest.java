@@ -4,11 +4,11 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.ConfigException;
 import io.castellan.server.config.ServerPropertiesParser;
 import io.castellan.server.kafka.tier.RemoteLogManager;
 import io.castellan.server.tls.TestKeyStoreGenerator;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;

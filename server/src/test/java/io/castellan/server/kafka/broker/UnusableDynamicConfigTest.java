@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.ConfigKey;
 import io.castellan.server.config.ConfigTable;
 import io.castellan.server.config.DynamicBrokerConfigKeys;
 import io.castellan.server.kafka.zk.data.EntityConfigZnode;
 import io.castellan.server.tls.TestIdentity;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;

@@ -2,7 +2,7 @@ package io.castellan.server.net;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.server.FreePorts;
+import io.castellan.testing.FreePorts;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelInitializer;
 import io.netty.channel.MultiThreadIoEventLoopGroup;

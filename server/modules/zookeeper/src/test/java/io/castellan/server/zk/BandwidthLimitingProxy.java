@@ -1,6 +1,6 @@
 package io.castellan.server.zk;
 
-import io.castellan.server.FreePorts;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

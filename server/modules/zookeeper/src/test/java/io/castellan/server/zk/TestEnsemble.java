@@ -3,11 +3,11 @@ package io.castellan.server.zk;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.ZooCfg;
 import io.castellan.server.heap.StateBudget;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.FreePorts;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;

@@ -3,7 +3,6 @@ package io.castellan.server.kafka.broker;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.FreePorts;
 import io.castellan.server.auth.DelegationTokenLookup;
 import io.castellan.server.config.BrokerConfig;
 import io.castellan.server.kafka.network.KafkaApiHandlerRegistry;
@@ -13,6 +12,7 @@ import io.castellan.server.kafka.security.runtime.ListenerSecurityFactory;
 import io.castellan.server.kafka.security.runtime.ListenerSecurityManager;
 import io.castellan.server.kafka.security.runtime.ScramCredentialLookup;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.FreePorts;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketException;

@@ -1,6 +1,6 @@
 package io.castellan.server.kafka.broker;
 
-import io.castellan.server.FreePorts;
+import io.castellan.testing.FreePorts;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;

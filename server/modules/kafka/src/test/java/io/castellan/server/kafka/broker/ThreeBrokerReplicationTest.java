@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.kafka.metrics.PrometheusAddress;
+import io.castellan.testing.FreePorts;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;

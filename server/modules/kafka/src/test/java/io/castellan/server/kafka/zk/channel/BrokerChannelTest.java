@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.castellan.kafka.protocol.ErrorCode;
 import io.castellan.kafka.protocol.schema.Codecs;
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.InterBrokerVersion;
 import io.castellan.server.kafka.common.TopicPartition;
 import io.castellan.server.kafka.controller.core.ControllerEventSideEffects;
@@ -17,6 +16,7 @@ import io.castellan.server.kafkaclient.BrokerClientConfig;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.FreePorts;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;

@@ -4,12 +4,12 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.ServerLine;
 import io.castellan.server.lane.Clock;
 import io.castellan.server.lane.Lane;
 import io.castellan.server.net.NettyTransport;
+import io.castellan.testing.FreePorts;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;

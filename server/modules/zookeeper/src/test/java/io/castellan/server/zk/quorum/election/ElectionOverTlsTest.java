@@ -3,7 +3,6 @@ package io.castellan.server.zk.quorum.election;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
-import io.castellan.server.FreePorts;
 import io.castellan.server.config.Membership;
 import io.castellan.server.config.TlsSettings;
 import io.castellan.server.config.ZooTls;
@@ -13,6 +12,7 @@ import io.castellan.server.net.NettyTransport;
 import io.castellan.server.tls.TestKeyStoreGenerator;
 import io.castellan.server.tls.TlsContext;
 import io.castellan.server.zk.pipeline.QuorumSecurityInitializer;
+import io.castellan.testing.FreePorts;
 import io.castellan.zk.protocol.jute.JuteWriter;
 import io.castellan.zk.protocol.quorum.ElectionHello;
 import io.castellan.zk.protocol.quorum.ElectionMessage;

@@ -1,4 +1,4 @@
-package io.castellan.compat.harness;
+package io.castellan.testing;
 
 import java.lang.annotation.ElementType;
 import java.lang.annotation.Retention;

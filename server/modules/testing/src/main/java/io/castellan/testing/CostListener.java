@@ -1,0 +1,48 @@
+package io.castellan.testing;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.concurrent.TimeUnit;
+import org.junit.platform.engine.TestExecutionResult;
+import org.junit.platform.launcher.TestExecutionListener;
+import org.junit.platform.launcher.TestIdentifier;
+
+/**
+ * Appends a line for each test class to the file that {@code castellan.costs} names: its wall and
+ * CPU time in milliseconds, and its name. A JVM runs one class at a time.
+ */
+public final class CostListener implements TestExecutionListener {
+  private final String file = System.getProperty("castellan.costs", "");
+  private long startNanos;
+  private long startCpuMs;
+
+  @Override
+  public void executionStarted(TestIdentifier test) {
+    if (isMeasured(test)) {
+      startNanos = System.nanoTime();
+      startCpuMs = ProcessTree.cpuMs();
+    }
+  }
+
+  @Override
+  public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+    if (isMeasured(test)) {
+      long wallMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+      String line = wallMs + " " + (ProcessTree.cpuMs() - startCpuMs) + " " + test.getDisplayName();
+      try {
+        Files.writeString(
+            Path.of(file), line + "\n", StandardOpenOption.CREATE, StandardOpenOption.APPEND);
+      } catch (IOException e) {
+        throw new UncheckedIOException(e);
+      }
+    }
+  }
+
+  private boolean isMeasured(TestIdentifier test) {
+    // The segments of a top-level class are its engine and itself.
+    return !file.isEmpty() && test.getUniqueIdObject().getSegments().size() == 2;
+  }
+}
