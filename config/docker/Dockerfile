@@ -1,5 +1,5 @@
 # The Castellan image. Build it from the root of the repository:
-#   docker build -f config/docker/Dockerfile -t castellan:0.4.0 .
+#   docker build -f config/docker/Dockerfile -t castellan:0.5.0 .
 # With --target rabbitmq, it runs rabbitmq-server and replaces rabbitmq:management.
 # With --target zookeeper, it replaces the official ZooKeeper image.
 
