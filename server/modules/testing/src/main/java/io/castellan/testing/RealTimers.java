@@ -1,0 +1,16 @@
+package io.castellan.testing;
+
+import java.lang.annotation.ElementType;
+import java.lang.annotation.Retention;
+import java.lang.annotation.RetentionPolicy;
+import java.lang.annotation.Target;
+import org.junit.jupiter.api.extension.ExtendWith;
+
+/**
+ * Marks a test whose servers must meet deadlines of a few seconds, such as a session timeout. Only
+ * one such test runs on the machine at a time, because two would starve each other.
+ */
+@Target({ElementType.TYPE, ElementType.METHOD})
+@Retention(RetentionPolicy.RUNTIME)
+@ExtendWith(RealTimersLock.class)
+public @interface RealTimers {}
