@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.castellan.testing.Await;
 import io.castellan.testing.FreePorts;
+import io.castellan.testing.KafkaRequests;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

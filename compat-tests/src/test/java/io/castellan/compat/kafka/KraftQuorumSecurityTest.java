@@ -4,7 +4,6 @@ import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
 import static io.castellan.compat.harness.KraftServer.CASTELLAN;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -12,6 +11,7 @@ import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.compat.harness.SelfSignedKeyStore;
 import io.castellan.testing.Await;
 import io.castellan.testing.CompatibilityMatrix;
+import io.castellan.testing.KafkaRequests;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

@@ -3,7 +3,6 @@ package io.castellan.compat.kafka;
 import static io.castellan.compat.harness.KraftServer.APACHE_4_4;
 import static io.castellan.compat.harness.KraftServer.CASTELLAN;
 
-import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -11,6 +10,7 @@ import io.castellan.compat.harness.KraftServer;
 import io.castellan.compat.harness.ProcessLeakCheck;
 import io.castellan.testing.Await;
 import io.castellan.testing.FullMatrix;
+import io.castellan.testing.KafkaRequests;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -4,8 +4,8 @@ import static io.castellan.compat.tier.Clients.TIMEOUT;
 import static java.util.Objects.requireNonNull;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.testing.Await;
+import io.castellan.testing.KafkaRequests;
 import java.io.IOException;
 import java.util.List;
 import org.apache.kafka.common.compress.Compression;

@@ -1,6 +1,6 @@
 package io.castellan.compat.bench;
 
-import io.castellan.compat.harness.KafkaRequests;
+import io.castellan.testing.KafkaRequests;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -6,7 +6,6 @@ import static java.util.Objects.requireNonNull;
 
 import io.castellan.compat.harness.ApacheServerLauncher;
 import io.castellan.compat.harness.CliToolResult;
-import io.castellan.compat.harness.KafkaRequests;
 import io.castellan.compat.harness.KraftCluster;
 import io.castellan.compat.harness.KraftCluster.Roles;
 import io.castellan.compat.harness.KraftCluster.Voters;
@@ -15,6 +14,7 @@ import io.castellan.compat.harness.ServerProcess;
 import io.castellan.compat.harness.SingleBrokerClusterProcesses;
 import io.castellan.compat.harness.TempServerDirectories;
 import io.castellan.testing.Await;
+import io.castellan.testing.KafkaRequests;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;

@@ -1,4 +1,4 @@
-package io.castellan.compat.harness;
+package io.castellan.testing;
 
 import java.io.DataInputStream;
 import java.io.IOException;
