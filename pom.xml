@@ -94,8 +94,8 @@
     <compat.tests>ZkCliTest,HangingTransactionToolTest,TransactionErrorsParityTest,**/amqp/*ScenariosTest</compat.tests>
     <!-- Tests tagged "slow" take several seconds each. Most start further JVMs or wait for real timeouts. -->
     <excludedGroups>slow</excludedGroups>
-    <!-- The leak detector tracks every buffer, but does not record a stack trace for each read and write, which is slow. -->
-    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.acquireAndReleaseOnly=true</surefire.argLine>
+    <!-- The leak detector tracks every buffer, but records only where it was allocated: a stack trace for each use is slow. -->
+    <surefire.argLine>-Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=160m -Dio.netty.leakDetection.level=paranoid -Dio.netty.leakDetection.targetRecords=0</surefire.argLine>
     <!-- Options that depend on the machine; see .ci/run. -->
     <surefire.hostArgs/>
   </properties>

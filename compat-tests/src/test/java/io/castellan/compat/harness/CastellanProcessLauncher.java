@@ -274,7 +274,7 @@ public final class CastellanProcessLauncher {
     if (jvmOptions.equals(JavaCommandBuilder.LIGHTWEIGHT_OPTIONS)) {
       // Make Netty's leak detector track every buffer, without a stack trace for each access.
       flags.add("-Dio.netty.leakDetection.level=paranoid");
-      flags.add("-Dio.netty.leakDetection.acquireAndReleaseOnly=true");
+      flags.add("-Dio.netty.leakDetection.targetRecords=0");
     }
     flags.add("-Dcastellan.tls.provider=" + System.getProperty("castellan.tls.provider", "auto"));
     return flags;

@@ -29,6 +29,10 @@ public final class JavaCommandBuilder {
         new ArrayList<>(
             List.of(
                 "-XX:TieredStopAtLevel=1",
+                // Most of what a start makes hot never runs again.
+                "-XX:CompileThresholdScaling=3",
+                // Loading classes would otherwise cause full collections.
+                "-XX:MetaspaceSize=128m",
                 "-XX:+UnlockDiagnosticVMOptions",
                 "-XX:-BytecodeVerificationRemote"));
     // CI gives the tests' own JVM this option where the kernel supports it.

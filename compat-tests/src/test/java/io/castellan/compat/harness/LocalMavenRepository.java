@@ -99,9 +99,9 @@ final class LocalMavenRepository {
       Path pom = work.resolve("pom.xml");
       Path log = work.resolve("maven.log");
       Files.writeString(pom, pom(missing, work.resolve("copies")));
-      Files.write(
-          Files.createDirectory(work.resolve(".mvn")).resolve("jvm.config"),
-          JavaCommandBuilder.LIGHTWEIGHT_OPTIONS);
+      // It keeps the optimizing compiler, without which TLS and checksums are slow.
+      Files.writeString(
+          Files.createDirectory(work.resolve(".mvn")).resolve("jvm.config"), "-Xmx512m");
       List<String> command = new ArrayList<>(List.of(maven(), "-B", "-f", pom.toString()));
       command.add("-Dmaven.repo.local=" + root);
       Path settings = Path.of(systemProperty("castellan.maven.settings", ""));
