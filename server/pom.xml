@@ -244,6 +244,40 @@
       </properties>
       <build>
         <plugins>
+          <!-- Two jars that are read only for the license texts in them. -->
+          <plugin>
+            <artifactId>maven-dependency-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>dist-license-texts</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>copy</goal>
+                </goals>
+                <configuration>
+                  <outputDirectory>${project.build.directory}/license-texts</outputDirectory>
+                  <overWriteReleases>true</overWriteReleases>
+                  <artifactItems>
+                    <!-- SPDX's texts. The CycloneDX plug-in needs this jar anyway. -->
+                    <artifactItem>
+                      <groupId>org.cyclonedx</groupId>
+                      <artifactId>cyclonedx-core-java</artifactId>
+                      <version>9.0.5</version>
+                      <destFileName>spdx.jar</destFileName>
+                    </artifactItem>
+                    <!-- Netty's NOTICE and the licenses that it names, which the jars that Castellan ships lack. -->
+                    <artifactItem>
+                      <groupId>io.netty</groupId>
+                      <artifactId>netty-codec-native-quic</artifactId>
+                      <version>${netty.version}</version>
+                      <classifier>linux-x86_64</classifier>
+                      <destFileName>netty.jar</destFileName>
+                    </artifactItem>
+                  </artifactItems>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
           <!-- Lists the same dependencies that the archive ships, and fails if one of them declares no license. -->
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
@@ -264,6 +298,30 @@
                   <fileTemplate>${project.basedir}/src/dist/third-party-notices.ftl</fileTemplate>
                   <outputDirectory>${dist.directory}</outputDirectory>
                   <thirdPartyFilename>THIRD-PARTY-NOTICES</thirdPartyFilename>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId>
+            <artifactId>exec-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>dist-licenses</id>
+                <phase>package</phase>
+                <goals>
+                  <goal>exec</goal>
+                </goals>
+                <configuration>
+                  <executable>${java.home}/bin/java</executable>
+                  <arguments>
+                    <argument>-XX:TieredStopAtLevel=1</argument>
+                    <argument>src/dist/licenses/GatherLicenses.java</argument>
+                    <argument>${project.basedir}/src/dist/licenses/libraries.txt</argument>
+                    <argument>../libexec/tools</argument>
+                    <argument>${project.build.directory}</argument>
+                    <argument>${dist.directory}</argument>
+                  </arguments>
                 </configuration>
               </execution>
             </executions>

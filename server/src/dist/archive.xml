@@ -47,9 +47,12 @@
       <directory>${dist.directory}</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
+        <include>NOTICE</include>
         <include>castellan.cdx.json</include>
+        <include>licenses/**</include>
       </includes>
       <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
     </fileSet>
     <!-- Entries for the remaining directories, which tar would otherwise create with the umask of the user who unpacks. -->
     <fileSet>

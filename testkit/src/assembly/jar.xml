@@ -23,6 +23,21 @@
         <include>**/ClassLoaderIsolatedServer*.class</include>
       </includes>
     </fileSet>
+    <!-- Gathered by the server's build, unless that has -DskipDist. The exclusions follow those of the libraries below. -->
+    <fileSet>
+      <directory>${project.basedir}/../server/target/dist-parts</directory>
+      <outputDirectory>META-INF</outputDirectory>
+      <includes>
+        <include>NOTICE</include>
+        <include>licenses/*.txt</include>
+      </includes>
+      <excludes>
+        <exclude>licenses/ch.qos.logback.txt</exclude>
+        <exclude>licenses/info.picocli.txt</exclude>
+        <exclude>licenses/org.webjars*</exclude>
+        <exclude>licenses/org.yaml.txt</exclude>
+      </excludes>
+    </fileSet>
   </fileSets>
   <files>
     <file>
@@ -63,25 +78,6 @@
       <unpackOptions>
         <includes>
           <include>META-INF/services/*</include>
-        </includes>
-      </unpackOptions>
-    </dependencySet>
-    <dependencySet>
-      <useProjectArtifact>false</useProjectArtifact>
-      <outputDirectory>META-INF/licenses/${artifact.artifactId}</outputDirectory>
-      <excludes>
-        <exclude>ch.qos.logback:*</exclude>
-        <exclude>info.picocli:*</exclude>
-        <exclude>io.netty:netty-transport-native-epoll</exclude>
-        <exclude>io.netty:netty-tcnative-*</exclude>
-        <exclude>org.webjars*:*</exclude>
-        <exclude>org.yaml:*</exclude>
-      </excludes>
-      <unpack>true</unpack>
-      <unpackOptions>
-        <includes>
-          <include>**/*LICENSE*</include>
-          <include>**/*NOTICE*</include>
         </includes>
       </unpackOptions>
     </dependencySet>

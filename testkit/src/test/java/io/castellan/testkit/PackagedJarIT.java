@@ -3,14 +3,18 @@ package io.castellan.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.File;
 import java.net.HttpURLConnection;
 import java.net.Proxy;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
+import java.util.jar.JarFile;
 import jdk.jfr.EventType;
 import jdk.jfr.FlightRecorder;
 import org.apache.kafka.clients.admin.Admin;
@@ -71,6 +75,19 @@ class PackagedJarIT {
       request.getOutputStream().write(body.getBytes(UTF_8));
 
       assertEquals(200, request.getResponseCode(), schema.getKey());
+    }
+  }
+
+  @Test
+  void jarHasTheLicensesOfItsLibraries() throws Exception {
+    assumeTrue(System.getProperty("skipDist") == null, "-DskipDist gathers no licenses");
+    URI location =
+        EmbeddedCastellan.class.getProtectionDomain().getCodeSource().getLocation().toURI();
+    try (JarFile jar = new JarFile(new File(location))) {
+      for (String file :
+          List.of("NOTICE", "licenses/com.github.luben.txt", "licenses/io.netty.txt")) {
+        assertNotNull(jar.getEntry("META-INF/" + file), file);
+      }
     }
   }
 

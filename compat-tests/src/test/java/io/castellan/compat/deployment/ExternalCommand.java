@@ -23,7 +23,7 @@ public record ExternalCommand(List<String> words, String input, Duration timeout
    * The exit code and output of an external command. The exit code is 127 if the program does not
    * exist.
    */
-  record Result(int exitCode, String out, String err) {}
+  public record Result(int exitCode, String out, String err) {}
 
   public static ExternalCommand of(String... words) {
     return of(List.of(words));
@@ -62,7 +62,7 @@ public record ExternalCommand(List<String> words, String input, Duration timeout
     return result.out();
   }
 
-  Result run() {
+  public Result run() {
     try {
       Path out = Files.createTempFile("castellan-command-", ".out");
       Path err = Files.createTempFile("castellan-command-", ".err");

@@ -24,7 +24,8 @@ class DebianPackageTest {
       "compat-tests/src/test/resources/io/castellan/compat/distribution/run-on-overlay.sh";
 
   @Test
-  void unitsNameShippedFilesAndNoFileBelongsToRabbitMq(@TempDir Path root) throws Exception {
+  void unitsAndCopyrightNameShippedFilesAndNoFileBelongsToRabbitMq(@TempDir Path root)
+      throws Exception {
     Path newest = newestPackage();
     assertEquals(
         0,
@@ -47,6 +48,14 @@ class DebianPackageTest {
             match.group().startsWith("/etc"), conffiles.contains(match.group()), match.group());
       }
     }
+    String copyright = Files.readString(root.resolve("usr/share/doc/castellan/copyright"));
+    for (String name : List.of("THIRD-PARTY-NOTICES", "NOTICE", "licenses")) {
+      String path = "usr/share/castellan/" + name;
+      assertTrue(copyright.contains(path) && Files.exists(root.resolve(path)), path);
+    }
+    assertTrue(
+        Files.readString(root.resolve("usr/share/castellan/licenses/org.ow2.asm.txt"))
+            .contains("INRIA"));
     for (String path :
         List.of(
             "etc/rabbitmq",

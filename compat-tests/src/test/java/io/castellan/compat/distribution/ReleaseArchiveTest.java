@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.castellan.compat.deployment.ExternalCommand;
+import io.castellan.compat.harness.CastellanProcessLauncher;
 import io.castellan.compat.harness.ReadinessProbe;
 import io.castellan.compat.harness.ServerProcess;
 import io.castellan.testing.Await;
@@ -21,11 +22,15 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.jar.JarFile;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 @EnabledOnOs(OS.LINUX)
 class ReleaseArchiveTest {
@@ -33,56 +38,120 @@ class ReleaseArchiveTest {
       Pattern.compile("^[\\w.-]+:([\\w.-]+):([\\w.-]+)$", Pattern.MULTILINE);
   private static final Pattern RELATIVE_LINK = Pattern.compile("]\\(([\\w./-]+)[#)]");
 
+  /** A copy for the tests that only read. */
+  private static Path home;
+
   @TempDir Path directory;
+
+  @BeforeAll
+  static void unpack(@TempDir Path shared) throws Exception {
+    home = new UnpackedReleaseArchive(shared).home();
+  }
 
   @Test
   void noticesAndBillOfMaterialsListExactlyTheShippedLibraries() throws Exception {
-    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
-      Set<String> shipped = new TreeSet<>();
-      for (String lib : List.of("lib", "lib/resolver")) {
-        for (Path jar : UnpackedReleaseArchive.list(archive.home().resolve(lib), "*.jar")) {
-          shipped.add(
-              String.valueOf(jar.getFileName()).replaceAll("(-(linux|osx)-\\w+)?\\.jar$", ""));
-        }
+    Set<String> shipped = new TreeSet<>();
+    for (String lib : List.of("lib", "lib/resolver")) {
+      for (Path jar : UnpackedReleaseArchive.list(home.resolve(lib), "*.jar")) {
+        shipped.add(
+            String.valueOf(jar.getFileName()).replaceAll("(-(linux|osx)-\\w+)?\\.jar$", ""));
       }
-      assertTrue(shipped.remove("castellan-entry-points"));
-      Set<String> listed = new TreeSet<>(Set.of("castellan-server"));
-      COORDINATES
-          .matcher(Files.readString(archive.home().resolve("THIRD-PARTY-NOTICES")))
-          .results()
-          .forEach(library -> listed.add(library.group(1) + "-" + library.group(2)));
-
-      assertEquals(shipped, listed);
-
-      Set<String> inBom = new TreeSet<>(Set.of("castellan-server"));
-      for (JsonNode library :
-          new ObjectMapper()
-              .readTree(archive.home().resolve("castellan.cdx.json").toFile())
-              .get("components")) {
-        if (!library.get("group").asText().equals("io.castellan")) {
-          inBom.add(library.get("name").asText() + "-" + library.get("version").asText());
-        }
-      }
-      assertEquals(shipped, inBom);
     }
+    assertTrue(shipped.remove("castellan-entry-points"));
+    Set<String> listed = new TreeSet<>(Set.of("castellan-server"));
+    COORDINATES
+        .matcher(Files.readString(home.resolve("THIRD-PARTY-NOTICES")))
+        .results()
+        .forEach(library -> listed.add(library.group(1) + "-" + library.group(2)));
+
+    assertEquals(shipped, listed);
+
+    Set<String> inBom = new TreeSet<>(Set.of("castellan-server"));
+    for (JsonNode library :
+        new ObjectMapper()
+            .readTree(home.resolve("castellan.cdx.json").toFile())
+            .get("components")) {
+      if (!library.get("group").asText().equals("io.castellan")) {
+        inBom.add(library.get("name").asText() + "-" + library.get("version").asText());
+      }
+    }
+    assertEquals(shipped, inBom);
   }
 
   @Test
   void readmeAndManualLinkOnlyToShippedFiles() throws Exception {
-    try (UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory)) {
-      Path readme = archive.home().resolve("README.md");
-      List<Path> pages = UnpackedReleaseArchive.list(archive.home().resolve("docs"), "*.md");
-      pages.add(readme);
-      for (Path page : pages) {
-        RELATIVE_LINK
-            .matcher(Files.readString(page))
-            .results()
-            .map(link -> page.resolveSibling(link.group(1)))
-            .forEach(file -> assertTrue(Files.exists(file), page + " links to " + file));
-      }
-      for (String missing : List.of("mvn", "config/docker", "config/helm", "castellan bench")) {
-        assertFalse(Files.readString(readme).contains(missing), missing);
-      }
+    Path readme = home.resolve("README.md");
+    List<Path> pages = UnpackedReleaseArchive.list(home.resolve("docs"), "*.md");
+    pages.add(readme);
+    for (Path page : pages) {
+      RELATIVE_LINK
+          .matcher(Files.readString(page))
+          .results()
+          .map(link -> page.resolveSibling(link.group(1)))
+          .forEach(file -> assertTrue(Files.exists(file), page + " links to " + file));
+    }
+    for (String missing : List.of("mvn", "config/docker", "config/helm", "castellan bench")) {
+      assertFalse(Files.readString(readme).contains(missing), missing);
+    }
+  }
+
+  @Test
+  void everyListedLibraryHasALicenseText() throws Exception {
+    String listed = Files.readString(home.resolve("THIRD-PARTY-NOTICES"));
+    for (String library : COORDINATES.matcher(listed).results().map(MatchResult::group).toList()) {
+      Path file = home.resolve("licenses/" + library.substring(0, library.indexOf(':')) + ".txt");
+      assertTrue(Files.readString(file).contains(library + ", "), library);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "NOTICE, Copyright 2014 The Netty Project, Apache Avro",
+    "licenses/ch.qos.logback.txt, QOS.ch, THE ACCOMPANYING PROGRAM IS PROVIDED",
+    "licenses/com.github.luben.txt, Luben Karavelov, Meta Platforms",
+    "licenses/io.netty.txt, LICENSE.boringssl.txt, LICENSE.jctools.txt",
+    "licenses/org.ow2.asm.txt, INRIA, Redistributions in binary form",
+    "licenses/org.webjars.npm.txt, Leon Sorokin, Permission is hereby granted",
+    "licenses/tools/net.sf.jopt-simple.txt, Holser, Permission is hereby granted"
+  })
+  void textsAreReproduced(String file, String phrase, String otherPhrase) throws Exception {
+    String text = Files.readString(home.resolve(file));
+
+    assertTrue(text.contains(phrase), phrase);
+    assertTrue(text.contains(otherPhrase), otherPhrase);
+    assertFalse(text.contains("<year>"));
+  }
+
+  @Test
+  void buildFailsWithoutALicenseText() throws Exception {
+    Path project = CastellanProcessLauncher.home();
+    Path table =
+        Files.writeString(
+            directory.resolve("libraries.txt"),
+            """
+            com.google.re2j | BSD-3-Clause
+            dev.cel | Misspelled
+            gg.jte | in-jar
+            org.example | Apache-2.0
+            org.ow2.asm | Apache-2.0 | | only a part
+            """);
+    Files.writeString(directory.resolve("tool.lock"), "jar 0 0 com.example:tool:1\n");
+
+    ExternalCommand.Result result =
+        ExternalCommand.of(java(".", project + "/server/src/dist/licenses/GatherLicenses.java"))
+            .with(table.toString(), ".", project + "/server/target", ".")
+            .run();
+
+    assertEquals(1, result.exitCode());
+    for (String error :
+        List.of(
+            "No copyright holder: com.google.re2j",
+            "No such text: dev.cel",
+            "No library needs: org.example",
+            "No license text for gg.jte:",
+            "No license text for org.ow2.asm:",
+            "No license text for com.example:tool:1")) {
+      assertTrue(result.err().contains(error), error + " is not in " + result.err());
     }
   }
 
