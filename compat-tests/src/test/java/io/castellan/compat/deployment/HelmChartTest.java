@@ -13,7 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -36,8 +36,8 @@ class HelmChartTest {
 
   private static final String KRAFT = "kraft: {enabled: true}\n";
 
-  @BeforeEach
-  void requireHelm() {
+  @BeforeAll
+  static void requireHelm() {
     RenderedHelmChart.assumeHelmIsInstalled();
   }
 

@@ -139,7 +139,8 @@ class DebianPackageTest {
     Path newest = newestPackage();
     ExternalCommand unshare =
         ExternalCommand.of("unshare", "--mount", "--pid", "--net", "--uts", "--kill-child");
-    assumeTrue(unshare.with("ip", "link").succeeds(), "Namespaces need root and iproute2");
+    assumeTrue(unshare.with("true").succeeds(), "Namespaces need root");
+    ThirdParty.require(unshare.with("ip", "link").succeeds(), "iproute2 is not installed");
     assumeFalse(Files.exists(Path.of("/var/lib/rabbitmq")), "This machine has a RabbitMQ node");
     return unshare
         .with("bash", CastellanProcessLauncher.home().resolve(OVERLAY_SCRIPT).toString())

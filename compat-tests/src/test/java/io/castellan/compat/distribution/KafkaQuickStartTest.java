@@ -61,7 +61,7 @@ class KafkaQuickStartTest {
       // Apache's shell sometimes runs the command before it has published what it has read.
       Await.until(
           "the shell to list the topic",
-          Duration.ofSeconds(120),
+          Duration.ofMinutes(2),
           () -> type(archive, "", list).contains("connect-test\n"));
     }
   }
@@ -157,6 +157,7 @@ class KafkaQuickStartTest {
 
   private UnpackedReleaseArchive unpack() throws Exception {
     UnpackedReleaseArchive archive = new UnpackedReleaseArchive(directory);
+    archive.skipClassArchive();
     int controllerPort = FreePorts.free();
     try (Stream<Path> files = Files.walk(archive.home().resolve("config"))) {
       for (Path file : files.filter(file -> file.toString().endsWith(".properties")).toList()) {

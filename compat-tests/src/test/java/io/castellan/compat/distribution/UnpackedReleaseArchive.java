@@ -29,6 +29,14 @@ final class UnpackedReleaseArchive implements AutoCloseable {
    */
   private static final int COMMAND_TIMEOUT_SECONDS = 300;
 
+  /** Kafka's servers and tools do too little here to repay the optimizing compiler. */
+  private static final Map<String, String> ENVIRONMENT =
+      Map.of(
+          "JAVA_HOME",
+          System.getProperty("java.home"),
+          "KAFKA_JVM_PERFORMANCE_OPTS",
+          "-XX:TieredStopAtLevel=1");
+
   private final Path scratch;
   private final Path home;
 
@@ -53,6 +61,14 @@ final class UnpackedReleaseArchive implements AutoCloseable {
     return home;
   }
 
+  /** Keeps the servers from creating a class data archive, by recording a failed attempt. */
+  void skipClassArchive() throws Exception {
+    String checksum = execute(home, "", List.of("cksum", jar())).split(" ", 2)[0];
+    String java = Runtime.version().toString().replaceAll("[^0-9A-Za-z.]", "_");
+    Path cache = Files.createDirectories(home.resolve("lib/cds"));
+    Files.createFile(cache.resolve("classes-" + java + "-" + checksum + ".jsa.failed"));
+  }
+
   /** Runs a script from {@code bin}, asserts that it succeeds and returns its standard output. */
   String run(String script, String... arguments) throws Exception {
     return runWithInput("", script, arguments);
@@ -72,7 +88,7 @@ final class UnpackedReleaseArchive implements AutoCloseable {
         command[0],
         words,
         Files.createTempDirectory(scratch, "process"),
-        Map.of("JAVA_HOME", System.getProperty("java.home")),
+        ENVIRONMENT,
         ready,
         Await.scaledTimeout(COMMAND_TIMEOUT_SECONDS));
   }
@@ -100,7 +116,7 @@ final class UnpackedReleaseArchive implements AutoCloseable {
             .redirectError(err.toFile());
     Map<String, String> environment = builder.environment();
     environment.keySet().removeIf(name -> name.matches("ZOO.*|KAFKA.*|JMX.*|LOG_DIR|.*PID_FILE"));
-    environment.put("JAVA_HOME", System.getProperty("java.home"));
+    environment.putAll(ENVIRONMENT);
     environment.put("RABBITMQ_ERLANG_COOKIE", "not-in-the-home-directory");
     environment.put("CASTELLAN_NODE_REGISTRY", scratch.resolve("nodes").toString());
     Process process = builder.start();
